@@ -23,7 +23,7 @@ async function measure(debianPackage: string, grace: string, trials: number): Pr
   await site.onAll('hostname >/var/www/html/index.html');
   const created = await site.sh('n1', `systole cluster init --name web --watchdog --fencing-grace ${grace}`);
   for (const node of ['n2', 'n3']) await site.sh(node, /systole cluster join \S+/u.exec(created)?.[0] ?? 'false');
-  await site.sh('n1', 'systole service add web --unit nginx --ip 10.77.0.100 --check http://localhost/');
+  await site.sh('n1', 'systole service add web --unit nginx --ip 10.77.0.100 --check http://localhost/ --no-data');
   const outages: number[] = [];
   while (outages.length < trials) {
     await site.lab.settled(site.lab.nodes);

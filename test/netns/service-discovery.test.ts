@@ -50,12 +50,17 @@ describe('service discovery', skipIf(tooSlow, notHere, needs('dpkg-deb', 'setpri
     const { run, must } = await formPair(machines);
     await Promise.all(nodes.map((node) => must(node, install)));
 
-    const added = await must('n1', 'systole service add notes --unit recorder');
+    await must('n1', 'systemctl start recorder');
+    await expect
+      .poll(() => run('n1', 'systole service add notes --unit recorder 2>&1'), poll)
+      .toMatch(/notes was not added: .*notes keeps data in \/var\/spool\/drafts/);
+    const added = await must('n1', 'systole service add notes --unit recorder --local-data');
     expect(added).toMatch(/will not be compared: \/etc\/notes\/node\.key\./);
-    expect(added).toContain('notes keeps data in /var/spool/drafts');
+    expect(added).toContain('only on n1, which has its data');
+    await must('n1', 'systole resource meta notes delete data-storage');
     await expect
       .poll(() => run('n1', 'systole service show notes'), poll)
-      .toMatch(/storage: +local \(\/var\/spool\/drafts\)/);
+      .toMatch(/storage: +local \(\/var\/spool\/drafts, on n1\)/);
     expect(await run('n1', 'systole cluster health')).not.toContain('/etc/notes');
     await must('n2', 'echo broken >/etc/notes/main.conf');
     expect(await run('n1', 'systole cluster health')).toMatch(/main\.conf on n\d differs/);
@@ -63,9 +68,8 @@ describe('service discovery', skipIf(tooSlow, notHere, needs('dpkg-deb', 'setpri
     expect(await must('n1', 'systole service remove notes')).toContain('recorder.service stays disabled');
 
     const assumption = 'The analysis assumes that idle keeps no data on a local disk.';
-    expect(await must('n1', 'systole service add idle --command "sleep infinity"')).toContain(
-      'no local data of idle was found',
-    );
+    await must('n1', 'systole service add idle --command "sleep infinity" --no-data');
+    await must('n1', 'systole service set idle --unset no-data');
     await expect
       .poll(() => run('n1', 'systole service show idle'), poll)
       .toMatch(/storage: +unknown \(no data found\)/);
@@ -117,9 +121,9 @@ describe('service discovery', skipIf(tooSlow, notHere, needs('dpkg-deb', 'setpri
     await must('n1', 'systole --force service remove api');
 
     // The cause of a crash is at the end of a long stack trace.
-    expect(await run('n1', 'systole service add crash --command "seq -f line%g 30; sleep 1; exit 3" 2>&1')).toContain(
-      'exited with code 3: line30',
-    );
+    expect(
+      await run('n1', 'systole service add crash --command "seq -f line%g 30; sleep 1; exit 3" --no-data 2>&1'),
+    ).toContain('exited with code 3: line30');
 
     const check = '--standby-check "grep -q valid /etc/notes/main.conf"';
     await must('n1', `systole service add web --unit recorder --ip ${address} --stateless ${check}`);

@@ -43,7 +43,9 @@ ExecStart=sh -c 'echo "start %H" >>${shared}/log; exec sleep infinity'
 ExecStop=sh -c 'echo "stopping %H" >>${shared}/log; sleep ${stopS}; echo "stopped %H" >>${shared}/log'`;
       for (const node of nodes)
         await sh(node, `cat >/etc/systemd/system/shop.service <<'END'\n${unit}\nEND\nsystemctl daemon-reload`);
-      expect(await sh('n1', 'systole service add shop --unit shop')).toMatch(/note: .* has 5 s to stop its services/u);
+      expect(await sh('n1', 'systole service add shop --unit shop --no-data')).toMatch(
+        /note: .* has 5 s to stop its services/u,
+      );
       await isHealthy();
       const holder = (): string => log().at(-1)?.split(' ')[1] ?? '';
 

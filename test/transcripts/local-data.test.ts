@@ -1,20 +1,57 @@
-/** Commands warn of the local data that a service would leave behind, and the status reports it afterwards. */
+/** No command and no failure separates a service from its local data, until an operator gives that data up. */
 import { expect, test } from 'vitest';
-import { formatReadiness, readinessAttribute } from '../../packages/status/src/resilience/readiness.ts';
 import { OperatedCluster } from './operated-cluster.ts';
 
-test.for(['node standby n1', 'node reboot'])('%s warns of local data', async (command) => {
+const definition = 'property fencing-enabled=false\nprimitive server ocf:heartbeat:Dummy\ngroup wiki server';
+
+async function withDataOnN2(): Promise<OperatedCluster> {
   const cluster = new OperatedCluster();
-  const script = 'property fencing-enabled=false\nprimitive wiki systemd:wiki\nlocation home wiki 100: n1';
-  expect(await cluster.shell('--wait configure load update -', script)).toBeUndefined();
-  const readiness = formatReadiness({
-    data: [{ resource: 'wiki', directories: [{ path: '/var/lib/wiki', storage: 'local', isInUse: true }] }],
-  });
-  expect(await cluster.tool(['attrd_updater', '-n', readinessAttribute, '-U', readiness ?? ''])).toBeUndefined();
-  cluster.nodes.run(1000);
-  expect(await cluster.shell(`--dry-run ${command}`)).toBeUndefined();
-  expect(cluster.output.out + cluster.output.error).toMatch(
-    /warning: after this, wiki would run on n\d without the data in \/var\/lib\/wiki on n1/u,
+  expect(await cluster.shell('--wait configure load update -', `${definition} meta data-node=n2`)).toBeUndefined();
+  expect([...cluster.running]).toEqual(['server on n2']);
+  return cluster;
+}
+
+test.for(['wiki n1', 'wiki'])('"resource move %s" is refused, even with --force', async (target) => {
+  const cluster = await withDataOnN2();
+  expect(await cluster.shell(`--force resource move ${target}`)).toMatch(
+    /wiki cannot leave n2, .*service abandon-data wiki/u,
+  );
+  expect(cluster.actions).toEqual(['start server on n2']);
+});
+
+test('the service waits for its node, and the status says so', async () => {
+  const cluster = await withDataOnN2();
+  expect(await cluster.tool('crm_standby -N n2 -v on')).toBeUndefined();
+  expect([...cluster.running]).toEqual([]);
+  await cluster.shell('status');
+  const status = cluster.output.out.replaceAll(/\s+/gu, ' ');
+  expect(status).toContain('waiting for n2, which has the only copy of the data and is in standby');
+  expect(status).toContain('systole service abandon-data wiki NODE');
+  expect(await cluster.shell('--wait node online n2')).toBeUndefined();
+  expect(cluster.actions).toEqual(['start server on n2', 'stop server on n2', 'start server on n2']);
+});
+
+test('abandon-data binds the service to the new node, also when the old one returns', async () => {
+  const cluster = await withDataOnN2();
+  expect(await cluster.tool('crm_standby -N n2 -v on')).toBeUndefined();
+  expect(await cluster.shell('service abandon-data wiki n9')).toMatch(/there is no node "n9"/u);
+  expect(await cluster.shell('service abandon-data wiki n3')).toMatch(/Use --force/u);
+  expect(await cluster.shell('--force --wait service abandon-data wiki n3')).toBeUndefined();
+  expect(await cluster.shell('--wait node online n2')).toBeUndefined();
+  expect([...cluster.running]).toEqual(['server on n3']);
+  expect(cluster.configuration).toMatch(/data-node=n3 data-storage=local/u);
+});
+
+test('a file that leaves the node out does not release the service', async () => {
+  const cluster = await withDataOnN2();
+  expect(await cluster.shell('apply -', definition)).toBeUndefined();
+  expect(cluster.configuration).toContain('data-node=n2');
+});
+
+test.for(['remove', 'replace'])('"cluster %s" refuses the node, even with --force', async (verb) => {
+  const cluster = await withDataOnN2();
+  expect(await cluster.shell(`--force cluster ${verb} n2 --drain`)).toMatch(
+    /n2 has the only copy of the data of wiki/u,
   );
 });
 
@@ -22,24 +59,10 @@ test('the status names the node on which a service has left its data', async () 
   const cluster = new OperatedCluster();
   const script = 'property fencing-enabled=false\nprimitive wiki systemd:wiki\nlocation home wiki 100: n1';
   expect(await cluster.shell('--wait configure load update -', script)).toBeUndefined();
-  expect(await cluster.tool(['attrd_updater', '-n', '#local-data-wiki', '-U', '1000'])).toBeUndefined();
   await cluster.shell('status');
   expect(cluster.output.out).not.toContain('local data');
   expect(await cluster.shell('--wait resource move wiki n2')).toBeUndefined();
+  expect(await cluster.tool(['attrd_updater', '-n', '#local-data-wiki', '-U', '1000'])).toBeUndefined();
   await cluster.shell('status');
   expect(cluster.output.out).toContain('wiki is running on n2 without the local data that it has left on n1');
-});
-
-test('resource start warns if the node with the data is in standby', async () => {
-  const cluster = new OperatedCluster();
-  const script = 'property fencing-enabled=false\nprimitive wiki systemd:wiki meta target-role=Stopped';
-  expect(await cluster.shell('--wait configure load update -', script)).toBeUndefined();
-  expect(await cluster.tool(['attrd_updater', '-n', '#local-data-wiki', '-U', '1000'])).toBeUndefined();
-  expect(await cluster.shell('--dry-run resource start wiki')).toBeUndefined();
-  expect(cluster.output.out + cluster.output.error).not.toContain('warning');
-  expect(await cluster.shell('--wait node standby n1')).toBeUndefined();
-  expect(await cluster.shell('resource start wiki')).toBeUndefined();
-  expect(cluster.output.out + cluster.output.error).toMatch(
-    /warning: after this, wiki would start on n\d without the local data that it has left on n1/u,
-  );
 });

@@ -9,6 +9,7 @@ import { type AgentName, type Cib, clusterOption, type Configuration, diff, empt
 import { checkChangedCib, newFormProblems, type Problem } from '@systole/cib/schema';
 import { secondNames } from '@systole/language/edits/renamed-resources';
 import { abandonedNodes } from './abandoned-nodes.ts';
+import { droppedDataNodes } from './data-nodes.ts';
 import { unsatisfiable } from './lint/constraints.ts';
 import { addedFindings } from './lint/finding.ts';
 import { valueLengthViolations } from './lint/identifiers.ts';
@@ -140,13 +141,14 @@ const schemaViolation = ({ path, message, advice = 'correct or remove it' }: Pro
 function ruleViolations(
   { configuration: old }: Cib,
   { configuration }: Cib,
-  { agents, validate, intended }: AdmissionFacts,
+  { agents, validate, intended, source }: AdmissionFacts,
 ): readonly Violation[] {
   if (old === configuration) return [];
   const byMetadata = agents === undefined ? [] : parameterViolations(old, configuration, agents);
   const refused = new Set(byMetadata.flatMap(({ level, id }) => (level === 'error' ? [id] : [])));
   return [
     ...addedViolations(old, configuration),
+    ...(source?.origin.type === 'service' ? [] : droppedDataNodes(old, configuration)),
     ...byMetadata,
     ...(validate === undefined
       ? []

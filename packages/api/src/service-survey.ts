@@ -120,6 +120,8 @@ export interface Installation {
   readonly configurationFiles?: Readonly<Record<string, string>>;
   /** The directories on this node's own disks in which the service keeps state. */
   readonly stateDirectories?: readonly string[];
+  /** One of those directories has files. Members with feature set 15 do not report it. */
+  readonly hasStoredData?: boolean;
   readonly networks: readonly { readonly nic: string; readonly address: string; readonly prefix: number }[];
   /** The hardware address of another host that responds for `address`. */
   readonly addressOwner?: string;

@@ -1,4 +1,4 @@
-/** A stopped service starts again where it has left data on a local disk. */
+/** A service with data on a local disk runs on that node, or waits for it. */
 import { localDataPrefix } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { next, running } from './support/running.ts';
@@ -20,10 +20,34 @@ test('the whole group starts on the node with the newest data', () => {
   expect(changesWith({ n1: 1000, n2: 3000, n3: 2000 })).toEqual(startsOn('n2'));
 });
 
-test('the preference is as strong as the stickiness, and also works without any', () => {
-  expect(changesWith({ n3: 1000 }, 'location l site 50: n2')).toEqual(startsOn('n3'));
-  expect(changesWith({ n3: 1000 }, 'location l site inf: n2')).toEqual(startsOn('n2'));
-  expect(changesWith({ n3: 1000 }, 'rsc_defaults resource-stickiness=0')).toEqual(startsOn('n3'));
+test('no preference outweighs the data, but a declaration does', () => {
+  expect(changesWith({ n3: 1000 }, 'location l site inf: n2')).toEqual(startsOn('n3'));
+  expect(changesWith({ n3: 1000 }, 'rsc_defaults data-storage=none')).toEqual(startsOn('n1'));
+});
+
+const bound = `${site} meta data-node=n2`;
+
+test.for(['node n2 attributes standby=on', 'location ban site -inf: n2'])('with "%s", it stops and waits', (line) => {
+  expect(next(running(bound).configure(line)).changes).toEqual(['stop ip n2', 'stop wiki n2']);
+});
+
+test('the recorded node counts, whatever the nodes report', () => {
+  const cluster = running(`${bound}\nproperty stop-all-resources=true`).setAttribute(
+    'n3',
+    `${localDataPrefix}wiki`,
+    '1000',
+  );
+  expect(next(cluster.configure('property stop-all-resources=false')).changes).toEqual(startsOn('n2'));
+});
+
+test.for([
+  [`${site} meta data-node=n4`, []],
+  [`${site} meta data-node=n4 data-storage=shared`, startsOn('n1')],
+  ['primitive wiki ocf:test:wiki meta data-node=n4\nclone all wiki meta clone-max=1', ['start wiki:0 n1']],
+] as const)('a node that is not in the cluster: %s', ([script, changes]) => {
+  expect(
+    next(running(`${script}\nproperty stop-all-resources=true`).configure('property stop-all-resources=false')).changes,
+  ).toEqual(changes);
 });
 
 test('a running service is not moved back to older data', () => {

@@ -130,7 +130,7 @@ describe('retrying', () => {
   });
 
   describe.each(['primitive', 'after its address'] as const)('with local data: %s', (shape) => {
-    /** It has failed to start on every node for this long. */
+    /** It has failed to start for this long. */
     function failedEverywhere(seconds: number): Scenario {
       const cluster = crash(healing(shapes[shape]).setAttribute('n1', `${localDataPrefix}app`, '1000'), 'n1');
       // Simulated results are dated a second apart, so faster actions would fail in the future.
@@ -144,10 +144,10 @@ describe('retrying', () => {
       expect(starts(run(cluster, 100))).toEqual(['n1']);
     });
 
-    test.each(['n2', 'n3'])('it still starts on %s if only that node is repaired', (node) => {
+    test.each(['n2', 'n3'])('it does not start on %s if only that node is repaired', (node) => {
       const cluster = failedEverywhere(25);
       run(cluster, 70, failing('start', 1, 'n1 n2 n3'.replace(node, '')));
-      expect(where(cluster)).toBe(node);
+      expect(where(cluster)).toBe('');
     });
 
     test('the attempts still slow down', () => {

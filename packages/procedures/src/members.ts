@@ -3,7 +3,7 @@
  * and make the plan again.
  */
 import type { NetworkChange } from '@systole/api';
-import { clusterOption, mayStillRun, soleCopyOf, volumesOf } from '@systole/cib';
+import { clusterOption, dataNodesOf, mayStillRun, soleCopyOf, volumesOf } from '@systole/cib';
 import { clusterMembersMax, sh, SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/text/suggest';
 import { drain, type DrainPlan, lacksTieRule, planDrain } from './drain.ts';
@@ -41,6 +41,7 @@ export function* planMemberChange(run: Run, request: MemberRequest): Steps<Membe
   const { kind, node } = request;
   const seen = yield* run.begin(claimOf(request));
   checkNode(request, seen);
+  if (kind !== 'add') needNoLocalData(node, seen);
   if (kind !== 'add' && !run.options.isForced) needOtherCopies(node, seen);
   const change = kind === 'remove' ? ({ type: 'removeNode', name: node } as const) : additionOf(request, seen.settings);
   const isMember = isOnline(seen, node);
@@ -66,6 +67,16 @@ function checkNode(request: MemberRequest, seen: Observation): void {
     );
   const running = mayStillRun(seen.cib, node);
   if (running !== undefined) throw refused(`${running.text}; ${running.advice}`);
+}
+
+/** A new machine of the same name would start the service without its data. `--force` does not say what to do about that. */
+function needNoLocalData(node: string, { cib: { configuration } }: Observation): void {
+  const { service } = [...dataNodesOf(configuration).values()].find((one) => one.node === node && !one.isStopped) ?? {};
+  if (service === undefined) return;
+  throw refused(
+    `${node} has the only copy of the data of ${service}. Stop the service until you have copied or restored its data (${sh`systole resource stop ${service}`}), ` +
+      `or run it on another node without that data (${sh`systole service abandon-data ${service}`} NODE)`,
+  );
 }
 
 function needOtherCopies(node: string, { cib: { configuration } }: Observation): void {

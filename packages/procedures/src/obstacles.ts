@@ -71,7 +71,7 @@ export function obstaclesTo(node: string, facts: ClusterFacts): readonly Obstacl
     ...immovable(node, state, offline.length < others.length),
     ...soleCopiesOn(rows, [node]).map(({ text }): Obstacle => ({ code: 'soleCopy', text })),
     ...resynchronizingOn(rows, [node]).map((copy): Obstacle => ({ code: 'resync', text: replicaTitle(copy) })),
-    // Local data never blocks a command: the operator may know that it does not matter.
+    // A service that is bound to its local data is a problem of placement. The kind `data` is for what a service writes besides.
     ...(loss ?? []).flatMap(({ kind, text, fix, isFailureOnly }) =>
       kind === 'data' ? [] : when(isFailureOnly !== true, kind, `without ${node}, ${text}; ${fix}`),
     ),

@@ -7,7 +7,7 @@
  * status evaluation to a tenth of the daemon's time.
  */
 import type { StatusReport } from '@systole/api';
-import { type Cib, leftRunning } from '@systole/cib';
+import { type Cib, dataNodesOf, leftRunning } from '@systole/cib';
 import { noFacts, type FindingFacts } from '@systole/diagnostics/findings/facts';
 import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { redisFindings } from '@systole/diagnostics/findings/kept-data';
@@ -200,6 +200,7 @@ export class SharedStatus {
       settingsProblems: settingsProblems(node.memberSettings),
       ...promotionFacts(node.cib),
       localData: localDataIn(node.cib),
+      dataNodes: dataNodesOf(node.cib.configuration),
       databases: [...postgresqlFindings(node.cib), ...redisFindings(node.cib), ...rolledBackCopyFindings(node.cib)],
       ...memberFacts(messaging, (id) => node.nodeName(id)),
       ...(isOverCorosync && messaging.links.every(({ up }) => !up) ? { isWithoutCorosync: true } : {}),

@@ -26,7 +26,7 @@ export const application: Setup = {
 printf '${unit}\n' >/lib/systemd/system/shop.service
 echo 8080 >/etc/shop.conf
 systemctl daemon-reload; systemctl enable --now shop`),
-  configure: add,
+  configure: `${add} --no-data`,
   resource: 'shop',
   check: { intervalMs: 5000 },
   request: `curl -fsm 2 http://${serviceAddress}:8080/`,

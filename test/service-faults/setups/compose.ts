@@ -40,7 +40,7 @@ echo shop >/srv/shop/www/index.html; cat >${file} <<'END'${project}END
 systemctl daemon-reload; systemctl enable --now docker; docker import ${image}.tar shop
 cd /srv/shop; docker-compose up --detach`);
   },
-  configure: `systole service add stack --compose /srv/shop --ip ${serviceAddress} --check http://localhost:8080/`,
+  configure: `systole service add stack --compose /srv/shop --ip ${serviceAddress} --check http://localhost:8080/ --no-data`,
   resource: 'stack',
   check: { intervalMs: 5000 },
   request: `curl -fsm 2 http://${serviceAddress}:8080/`,

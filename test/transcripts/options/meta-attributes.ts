@@ -142,6 +142,7 @@ export const resourceMetaEffects: Effects = {
     const found = { resource: 'web', directories: [{ path: '/srv/web', storage: 'local', isInUse: true }] } as const;
     return serviceData(cluster(web(meta(setting))).cib.configuration, 'web', [found])?.storage;
   }),
+  'data-node': effect('n1', ['n3'], ['n1'], whereIsWeb),
   'standby-check': effect('false', [], ['exit status 1'], standbyResults),
   'standby-files': effect('/dev/null', [], ['/dev/null'], standbyResults),
   'standby-files-exclude': effect('/dev/null', ['/dev/null'], [], (setting) =>

@@ -1,4 +1,44 @@
-/** A node that has a resource's data on its own disk says so in a transient attribute, so that the resource starts there again. */
+/** A service that keeps its data on one node's own disk runs only on that node, which the meta attribute `data-node` names. */
+import type { Configuration } from '../model/configuration.ts';
+import type { Resource } from '../model/resources.ts';
+import { metaAttribute, unconditionalValues } from '../options/read.ts';
 
-/** Followed by the id of the primitive. The value is the Unix time in milliseconds of its latest start on that node. */
+/**
+ * Followed by the id of a primitive, the transient attribute of a node that has found its data. The value is the Unix time in
+ * milliseconds of its latest start there. It stands in for `data-node` until that has been recorded.
+ */
 export const localDataPrefix = '#local-data-';
+
+/** Whether these effective meta attributes allow that a resource has local data. */
+export const mayHaveLocalData = (meta: ReadonlyMap<string, string>): boolean =>
+  ['auto', 'local'].includes(metaAttribute(meta, 'data-storage'));
+
+export interface DataNode {
+  /** The top-level resource. */
+  readonly service: string;
+  readonly node: string;
+  /** Its `target-role` is `Stopped`. */
+  readonly isStopped: boolean;
+}
+
+/** By primitive, the only node on which it may run. Each instance of a clone or bundle has its own data. */
+export function dataNodesOf({ resources, resourceDefaults }: Configuration): ReadonlyMap<string, DataNode> {
+  const found = new Map<string, DataNode>();
+  const visit = (resource: Resource, service: string, inherited: ReadonlyMap<string, string>): void => {
+    const meta =
+      resource.meta.length === 0 ? inherited : new Map([...inherited, ...unconditionalValues(resource.meta)]);
+    if (resource.kind === 'group') for (const member of resource.members) visit(member, service, meta);
+    const node = meta.get('data-node');
+    if (resource.kind === 'primitive' && node !== undefined && node !== '' && mayHaveLocalData(meta))
+      found.set(resource.id, { service, node, isStopped: metaAttribute(meta, 'target-role') === 'Stopped' });
+  };
+  const defaults = unconditionalValues(resourceDefaults);
+  for (const top of resources) visit(top, top.id, defaults);
+  return found;
+}
+
+/** The node that has the local data of a service. */
+export const dataNodeOf = (configuration: Configuration, service: string): string | undefined =>
+  dataNodesOf(configuration)
+    .values()
+    .find((one) => one.service === service)?.node;

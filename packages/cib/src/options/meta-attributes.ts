@@ -122,9 +122,13 @@ export const resourceMeta = {
     help: 'A second copy does no harm, so the resource starts without quorum or fencing. Never set it on anything that stores data, or in rsc_defaults. Node checks imply it',
   },
   'data-storage': {
-    type: choice(['auto', 'none', 'shared', 'replicated']),
+    type: choice(['auto', 'none', 'local', 'shared', 'replicated']),
     default: 'auto',
-    help: 'Where the service keeps its data. With auto, the nodes look for data on local disks, which a failover would leave behind. The other values declare that it has none, or that it is shared or replicated outside the cluster',
+    help: 'Where the service keeps its data: nowhere, on the disk of one node, or on storage that is shared or replicated outside the cluster. With auto, it counts as local if the node that runs the service finds data on its own disk',
+  },
+  'data-node': {
+    type: text,
+    help: 'The node that has the local data of the service. The service runs only there. The cluster sets it, and "service abandon-data" changes it',
   },
   'fast-failover': {
     type: duration,

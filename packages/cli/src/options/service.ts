@@ -20,12 +20,14 @@ export const addOptions = [
     'an unused block device for that data; specify it once, or once for each of the two nodes',
     'repeatable',
   ],
-  ['--data-from NODE', 'the node whose data is replicated, if several nodes have some'],
+  ['--data-from NODE', 'the node that has the data for --data or --local-data, if several nodes have some'],
   [
     '--fast-failover DELAY',
     'with a replicated volume: kill the service on a node that is paused or cut off for this long (at least 500ms), and fail over without waiting for fencing',
   ],
-  ['--no-data', 'declare that the service needs none of its local files after a failover'],
+  ['--local-data', "its data stays on one node's disk: the service runs only there, and waits if that node is down"],
+  ['--shared-data', 'its data is on storage that every node reaches, such as NFS'],
+  ['--no-data', 'it needs none of its local files after a failover'],
   ['--needs SERVICE', 'another service that must be running before this one starts; may be repeated', 'repeatable'],
   ['--check-timeout DURATION', 'time allowed for each attempt of the health check (default: 5s)'],
   [

@@ -10,7 +10,6 @@ import {
   type Resource,
   servicesOfConfiguration,
 } from '@systole/cib';
-import { localDataIn } from '@systole/diagnostics/findings/local-data';
 import { counted, printable } from '@systole/kernel';
 import { refuseBrokenPromotion } from './broken-replicas.ts';
 import type { Context } from './context.ts';
@@ -30,11 +29,11 @@ export const knownResilience = (context: Context): Promise<Resilience | undefine
 
 /** Whether a change touches quorum policy, fencing, or where and whether resources are recovered. */
 function affectsResilience(before: Cib, after: Cib): boolean {
-  // Starting or stopping a resource matters only if it may start away from its data, or if a service may need it.
+  // Starting or stopping a resource matters only if a service may need it.
   const hasNeeds = servicesOfConfiguration(before.configuration).some(({ needs }) =>
     needs.some((one) => one.isSetting),
   );
-  const ignored = localDataIn(before).size === 0 && !hasNeeds ? ['target-role'] : [];
+  const ignored = hasNeeds ? [] : ['target-role'];
   const relevant = ({
     nodes,
     constraints,

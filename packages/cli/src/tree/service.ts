@@ -25,14 +25,15 @@ export const service: Level = {
         'Several addresses stay on the same node.\n\n' +
         'The service runs on one node at a time, which requires fencing. With --stateless, it needs no fencing, and fails ' +
         'over without a warm-up. With --force, a failed check of the nodes is only a warning.\n\n' +
-        'With --data and --disk, DRBD replicates its directories between two nodes. The existing data is copied and verified, ' +
+        'Unless it is stateless, you must say where it keeps its data: --data, --local-data, --shared-data or --no-data. On a ' +
+        'terminal, the command asks. With --data and --disk, DRBD replicates its directories between two nodes. The existing data is copied and verified, ' +
         'and the original directories are kept. A disk that is in use or has a signature is never overwritten.',
       options: addOptions,
       examples: [
         'systole service add web --unit nginx --ip 10.0.0.100 --check http://localhost/ --stateless',
-        'systole service add worker --command "/opt/shop/worker --queue mail" --user shop',
+        'systole service add worker --command "/opt/shop/worker --queue mail" --user shop --no-data',
         'systole service add wiki --unit wiki --ip 10.0.0.100 --data /var/lib/wiki --disk /dev/vdb',
-        'systole service add report --unit report.timer',
+        'systole service add report --unit report.timer --no-data',
         'systole service add blog --unit php8.2-fpm --unit nginx --ip 10.0.0.100 --ip fd00::100 --needs db --stateless',
       ],
       arguments: [one('NAME', 'text'), any('OPTION', 'text')],
@@ -164,6 +165,20 @@ export const service: Level = {
       arguments: [one('NAME', 'resource'), one('NODE', 'node')],
       run: async (context, [name = '', node = '']) =>
         (await import('../commands/service/volume-repair.ts')).promote(context, name, node),
+    },
+    {
+      word: 'abandon-data',
+      summary: 'give up the local data of a service, and run it on another node with the files there',
+      safety: { simulatedAs: 'import' },
+      needsCluster: true,
+      details:
+        'Use it if the node with the data is lost permanently, or after you have stopped the service and copied its data. The ' +
+        'command asks for confirmation; without a terminal, it requires --force. It deletes no files. The service stays on the ' +
+        'new node when the old one returns.',
+      examples: ['systole service abandon-data wiki n2'],
+      arguments: [one('NAME', 'resource'), one('NODE', 'node')],
+      run: async (context, [name = '', node = '']) =>
+        (await import('../commands/service/abandon-data.ts')).abandonData(context, name, node),
     },
     {
       word: 'list',

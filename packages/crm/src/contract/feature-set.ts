@@ -158,3 +158,6 @@ export const storesOrigins = 15;
 
 /** Members keep a lost node's leases, and recover their services when they have expired (`status/leases.ts`). */
 export const knowsLeases = 15;
+
+/** The DC keeps a service on the node that has its local data (`data-node`). */
+export const keepsDataNodes = 16;

@@ -4,7 +4,7 @@
  */
 import type { FailureRow, Finding, StatusFinding } from '@systole/api';
 import type { FencingAssessment } from '@systole/stonith';
-import type { Colocation, RecoveryClass } from '@systole/cib';
+import type { Colocation, RecoveryClass, DataNode } from '@systole/cib';
 import type { AuthorOf } from './author.ts';
 
 export interface FindingFacts {
@@ -37,6 +37,8 @@ export interface FindingFacts {
   readonly hasPromotionScore?: (resource: string) => boolean;
   /** By primitive, the nodes on whose own disk it has data. */
   readonly localData?: ReadonlyMap<string, readonly string[]>;
+  /** By primitive, the node to which its local data binds it. */
+  readonly dataNodes?: ReadonlyMap<string, DataNode>;
   /** Looks up who last changed a setting. */
   readonly authorOf: AuthorOf;
   /** Returns the devices that can fence a node. */

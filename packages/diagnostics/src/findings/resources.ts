@@ -8,6 +8,7 @@ import { cleanUp, commandOf, endResourceMaintenance, manage, removeConstraint } 
 import { isKnownToRun, servicesOf } from '@systole/pe/services';
 import type { FindingFacts } from './facts.ts';
 import { healthCheckFinding } from './health-checks.ts';
+import { awaitedDataNode } from './local-data.ts';
 import { groupNames } from './names.ts';
 import { stalePromotionAdvice, staleReplicas } from './replicas.ts';
 import { requestedBy } from './requested-by.ts';
@@ -214,10 +215,8 @@ function failureFinding(
 }
 
 /** Reports resources that should be running but are not, although the cluster is idle. */
-function unplacedFindings(
-  report: StatusReport,
-  { endings, leftovers, leftRunning }: FindingFacts,
-): readonly StatusFinding[] {
+function unplacedFindings(report: StatusReport, facts: FindingFacts): readonly StatusFinding[] {
+  const { endings, leftovers, leftRunning } = facts;
   if (!isSteady(report) || !report.quorate || report.modes?.includes('stop-all') === true) return [];
   const running = new Set(
     report.resources.filter(({ nodes, inside }) => nodes.length > 0 && inside === undefined).map((row) => row.id),
@@ -255,6 +254,7 @@ function unplacedFindings(
         : {}),
       ...(since === undefined ? {} : { since }),
       advice: `for details: ${sh`systole explain ${configured(report, name)}`}${handOver}`,
+      ...(isAlone && awaitedDataNode(report, facts, name)),
       about: isAlone ? { resource: name } : {},
       cures: [
         ...(isAlone && ban !== undefined ? [removeConstraint('ban', name)] : []),

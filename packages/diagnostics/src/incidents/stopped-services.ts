@@ -2,6 +2,7 @@
 import type { Incident, Remedy, StatusFinding } from '@systole/api';
 import { diagnosticText, sh } from '@systole/kernel';
 import { endStandby, removeConstraint, start } from '@systole/language/edits/remedies';
+import { awaitedDataNode } from '../findings/local-data.ts';
 import { are, distinct, instruction, inWords, remedyStep, they } from './phrases.ts';
 import { dependentsText, isAllInStandby, isOutage, namesOf, probeFailuresOf, type Service } from './services.ts';
 import { type Situation, summaryOf } from './situation.ts';
@@ -107,6 +108,8 @@ function obstacleOf(service: Service, findings: readonly StatusFinding[], situat
   const { report, services, names } = situation;
   const subject = names.of(service.name);
   const finding = findings.find(({ about }) => about.resource === service.name);
+  const awaited = awaitedDataNode(report, situation.facts, service.name);
+  if (awaited !== undefined) return { reason: awaited.cause, advice: awaited.advice };
   const bans = situation.facts.leftovers.filter(
     ({ isBan, resource }) => isBan && [service.name, service.top].includes(resource),
   );

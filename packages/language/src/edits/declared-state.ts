@@ -25,8 +25,8 @@ import { didYouMean } from '../text/suggest.ts';
 import { readValue, readValues, setsOf, type ValueField, valuesByRule, withSets, withValue } from '../model/values.ts';
 import { withAgentState, withoutAgentState } from '../draft/agent-state.ts';
 
-/** The meta attributes that `resource stop`, `unmanage` and `maintenance` set. */
-const operationalMeta: ReadonlySet<string> = new Set(['target-role', 'is-managed', 'maintenance']);
+/** The meta attributes that `resource stop`, `unmanage` and `maintenance` set, and the record of where local data is. */
+const operationalMeta: ReadonlySet<string> = new Set(['target-role', 'is-managed', 'maintenance', 'data-node']);
 /** Cluster-wide modes, and the properties that are set when the cluster is created. */
 const operationalProperties: ReadonlySet<string> = new Set([
   'maintenance-mode',

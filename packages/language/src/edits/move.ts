@@ -1,7 +1,7 @@
 /** The commands `resource move` and `resource ban`: their arguments, defaults and refusals. */
 import type { ResourceRow } from '@systole/api';
-import { optionValue, resourceMeta, servicesOfConfiguration, volumesOf } from '@systole/cib';
-import { parseDuration, SystoleError } from '@systole/kernel';
+import { dataNodeOf, optionValue, resourceMeta, servicesOfConfiguration, volumesOf } from '@systole/cib';
+import { parseDuration, sh, SystoleError } from '@systole/kernel';
 import type { Draft } from '../draft/draft.ts';
 import { readValue } from '../model/values.ts';
 import { rowsNamed } from './find.ts';
@@ -64,8 +64,20 @@ export function move(draft: Draft, target: Target): readonly string[] {
   if (isThereAlready(target)) return [];
   if (target.node === undefined && target.at.length === 0)
     throw new SystoleError('refused', `${id} is not running or not promoted on any node; specify the target node`);
+  needDataOn(draft, id, target.node);
   if (target.node !== undefined) needCopyOn(draft, id, target.node);
   return moveResource(draft, id, placement);
+}
+
+/** A service with local data cannot leave its node. */
+function needDataOn(draft: Draft, id: string, node: string | undefined): void {
+  const home = dataNodeOf(draft.finish(), id);
+  if (home === undefined || home === node) return;
+  throw new SystoleError(
+    'refused',
+    `${id} cannot leave ${home}, because its data is only on that node. To replicate the data, run: ${sh`systole service set ${id}`} --data DIRECTORY --disk DEVICE. ` +
+      `To move it yourself, stop the service, copy the data, and run: ${sh`systole service abandon-data ${id}`} ${node ?? 'NODE'}`,
+  );
 }
 
 /** A service can run only where its replicated volume has a copy. */

@@ -18,7 +18,7 @@ import { queryUnits } from '../units/units.ts';
 import { digestConfiguration, usualConfiguration } from './configuration-files.ts';
 import {
   likelyState,
-  localStateDirectories,
+  localState,
   mayBeState,
   processesOfSession,
   processesOfUnits,
@@ -139,7 +139,7 @@ async function installedUnit(unit: string): Promise<Software> {
   const state = await withProcessClues({ ...cluesOfUnits(all), pids });
   return {
     ...nothing,
-    stateDirectories: await localStateDirectories(state, mayBeState),
+    ...(await localState(state, mayBeState)),
     ...describeProblems(problems.flat()),
     warnings: all
       .filter(({ value }) => value('Persistent') === 'yes')
@@ -185,7 +185,7 @@ async function installedCommand(command: string, request: ServiceSurveyRequest, 
   const environmentFiles = environmentFile === undefined ? [] : [environmentFile];
   const needs = { program: isKnown ? first : undefined, user, directory, environmentFiles, args };
   const pids = await processesOfSession(`${agentState}/command-${name}-server/pid`);
-  const stateDirectories = await localStateDirectories(
+  const state = await localState(
     await withProcessClues({
       declared: [],
       likely: likelyState(name, user),
@@ -197,7 +197,7 @@ async function installedCommand(command: string, request: ServiceSurveyRequest, 
   return {
     ...nothing,
     ...describeProblems(await unmet(needs)),
-    stateDirectories,
+    ...state,
     ...(await filesOf(name, [needs], environmentFiles)),
   };
 }
@@ -217,7 +217,7 @@ async function installedProject(compose: ComposeAgent): Promise<Software> {
     const { named: declared, anonymous: likely } = volumesInSurvey(report);
     return {
       ...nothing,
-      stateDirectories: await localStateDirectories({ declared, likely, pids: [] }, mayBeState),
+      ...(await localState({ declared, likely, pids: [] }, mayBeState)),
       warnings: images.map((image) => `the image ${image} is missing, so a failover would have to pull or build it`),
       isRunning: /^running$/m.test(report),
       isSetUp: /^created$/m.test(report),

@@ -106,7 +106,7 @@ export async function stateDirectories(clues: StateClues, search: Search): Promi
     const path = await resolved(clue);
     const files = await filesIn(path, search, counts);
     const isInUse = files.some(({ modifiedAt }) => modifiedAt >= since);
-    if (files.length > 0 || clues.declared.includes(clue) || storageOf(path, search) !== 'local') add(path, isInUse);
+    if (files.length > 0 || storageOf(path, search) !== 'local') add(path, isInUse);
   }
   for (const clue of (clues.searched ?? []).filter(counts))
     for (const file of await filesIn(await resolved(clue), search, (path) => counts(path) && isDatabase(path)))
@@ -135,10 +135,18 @@ export function outermost(all: readonly DataDirectory[]): readonly DataDirectory
     .toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-/** For a service that the cluster does not manage yet. */
-export async function localStateDirectories(clues: StateClues, counts: typeof mayBeState): Promise<readonly string[]> {
-  const found = await stateDirectories(clues, { counts, mounts: await readMounts(), managed: [], since: Infinity });
-  return found.filter(({ storage }) => storage === 'local').map(({ path }) => path);
+/** For a service that the cluster does not manage yet. A directory that it declares counts even if it is still empty. */
+export async function localState(
+  clues: StateClues,
+  counts: typeof mayBeState,
+): Promise<{ readonly stateDirectories: readonly string[]; readonly hasStoredData: boolean }> {
+  const search = { counts, mounts: await readMounts(), managed: [], since: Infinity };
+  const [stored, all] = await Promise.all(
+    [clues, { ...clues, certain: [...(clues.certain ?? []), ...clues.declared] }].map(async (each) =>
+      (await stateDirectories(each, search)).flatMap(({ path, storage }) => (storage === 'local' ? path : [])),
+    ),
+  );
+  return { stateDirectories: all ?? [], hasStoredData: stored?.[0] !== undefined };
 }
 
 /** The first files below a directory, nearest first. Only local storage is read. */

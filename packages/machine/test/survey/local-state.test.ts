@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { parseMounts } from '@systole/linux/system/separate-storage';
 import { expect, onTestFinished, test } from 'vitest';
-import { localStateDirectories, mayBeState, pathOnHost, stateDirectories } from '../../src/survey/local-state.ts';
+import { localState, mayBeState, pathOnHost, stateDirectories } from '../../src/survey/local-state.ts';
 
 /** Everything in a temporary directory would be excluded, so the real rule has a test of its own. */
 const isData = (path: string): boolean => !/\.log$|\/cache\/|^\/run/u.test(path);
@@ -51,7 +51,7 @@ function tree(...files: readonly string[]): string {
 test('a declared directory always counts, and a likely one only with a file that is no log or cache', async () => {
   const root = tree('data/sub/db', 'quiet/app.log', 'quiet/cache/page');
   symlinkSync('data', `${root}/link`);
-  const found = await localStateDirectories(
+  const { stateDirectories: found } = await localState(
     {
       declared: [`${root}/new`, '/run/shop'],
       likely: ['link', 'data/sub', 'quiet', 'missing'].map((name) => `${root}/${name}`),
@@ -69,7 +69,7 @@ test('a file that is open for writing counts, but not one that is only read, nor
     openSync(`${root}/static/page`, 'r'),
     openSync(`${root}/other/wiki.log`, 'a'),
   ];
-  const found = await localStateDirectories({ declared: [], likely: [], pids: [process.pid] }, isData);
+  const { stateDirectories: found } = await localState({ declared: [], likely: [], pids: [process.pid] }, isData);
   for (const file of files) closeSync(file);
   expect(found.filter((path) => path.startsWith(root))).toEqual([`${root}/db`]);
 });

@@ -10,7 +10,6 @@ import {
   topOf,
 } from '../observe/cluster-state.ts';
 import { activeSince, passingSince, stableSeconds } from '../observe/failure-backoff.ts';
-import { localDataNode } from '../observe/local-data.ts';
 import type { Outcomes } from '../plan/decide/outcomes.ts';
 import { blockedGoals } from '../repair/blocked-goals.ts';
 import { activatedBy } from '../repair/compare-plans.ts';
@@ -18,7 +17,7 @@ import type { Repaired } from '../repair/repair.ts';
 import type { ConnectedSet } from '../repair/search.ts';
 import { copiesOf, goalKey, missingGoals, plannedNode, willBePromoted } from '../repair/supply.ts';
 import { type Deadlines, postponementSeconds } from './deadlines.ts';
-import { backoffsIn, localDataFirst, type Option, optionsOf, untriedOptions } from './options.ts';
+import { backoffsIn, type Option, optionsOf, untriedOptions } from './options.ts';
 import { type Trial, Trials } from './trials.ts';
 
 /** When a shared dependency returns, the instances of a clone pass their checks within this time of each other. */
@@ -214,12 +213,11 @@ export class Healer {
     const due = options.filter(({ retryAt }) => deadlines.isDue(retryAt, reason));
     const isWaiting = (one: PrimitiveInstance): boolean => blockedGoals(plan).waiting.has(goalKey(one, false));
     if (due.length === 0 || (missing.length > 0 && missing.every(isWaiting))) return true;
-    const homes = missing.flatMap((one) => localDataNode(plan.state, one) ?? []);
     const chosen = this.#trials.choose(root, options, (tryOption) => {
       for (const option of options)
         if (option.backoffs.some(({ forgetAt }) => forgetAt < Infinity) && tryOption(option) !== undefined)
           for (const backoff of option.backoffs) obstacles.add(backoff);
-      return firstDue(localDataFirst(due, options, homes), options, tryOption, (trial, all) => {
+      return firstDue(due, options, tryOption, (trial, all) => {
         const allowedAt =
           trial.gain === 'service' ? this.#whenRestored(root, trial, all) : this.#whenAdded(root, trial);
         return deadlines.isDue(allowedAt, reason);

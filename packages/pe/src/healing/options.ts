@@ -35,22 +35,6 @@ export function optionsOf(backoffs: readonly FailureBackoff[]): readonly Option[
     .sort((a, b) => a.failedAt - b.failedAt || a.node.index - b.node.index);
 }
 
-/**
- * A repair usually applies to all nodes, so the first attempt after it succeeds. A node with the resource's local data is therefore
- * tried first, unless it has failed again since the other attempts became due.
- */
-export function localDataFirst(
-  due: readonly Option[],
-  all: readonly Option[],
-  homes: readonly Node[],
-): readonly Option[] {
-  const first = all.filter(
-    ({ node, failedAt }) =>
-      homes.includes(node) && due.some((other) => other.node !== node && failedAt < other.retryAt),
-  );
-  return [...new Set([...first, ...due])];
-}
-
 /** The nodes that have not been tried since the resource last worked. Their failures say nothing about the current fault. */
 export function untriedOptions(root: Instance): readonly Option[] {
   const all = backoffsIn(root);

@@ -1,11 +1,18 @@
-/** Where a resource has left data on a local disk, as the nodes report it. */
-import { localDataPrefix } from '@systole/cib';
+/** The node whose own disk has the data of a resource. */
+import { localDataPrefix, mayHaveLocalData } from '@systole/cib';
 import { cloneOf, type ClusterState, type Node, type PrimitiveInstance } from './cluster-state.ts';
 
-/** The node with the newest data. Each instance of a clone has its own. */
-export function localDataNode({ nodes }: ClusterState, instance: PrimitiveInstance): Node | undefined {
-  if (cloneOf(instance) !== undefined) return undefined;
+/**
+ * Until `data-node` has been recorded, a stopped resource belongs to the node that reports the newest data. Each instance of a clone or
+ * bundle has its own.
+ */
+export function localDataNode({ nodes }: ClusterState, instance: PrimitiveInstance): string | undefined {
+  const { meta } = instance.definition.settings;
+  if (cloneOf(instance) !== undefined || instance.replica !== undefined || !mayHaveLocalData(meta)) return undefined;
+  const recorded = meta.get('data-node');
+  if (recorded !== undefined && recorded !== '') return recorded;
+  if (instance.copies.length > 0) return undefined;
   const attribute = localDataPrefix + instance.configId;
   const startedAt = (node: Node): number => Number(node.attributes.get(attribute));
-  return nodes.filter((node) => startedAt(node) > 0).sort((a, b) => startedAt(b) - startedAt(a))[0];
+  return nodes.filter((node) => startedAt(node) > 0).sort((a, b) => startedAt(b) - startedAt(a))[0]?.name;
 }

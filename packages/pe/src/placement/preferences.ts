@@ -204,19 +204,11 @@ function stickiness(scores: ScoreSheet, instance: PrimitiveInstance, { board, up
   return senior === undefined ? scores : scores.plusOn(senior, { type: 'stickiness' }, Math.max(1, score));
 }
 
-/**
- * A stopped resource keeps its stickiness on the node that has its newest local data. It also offsets that of the members of its
- * group, such as an address, which a failed attempt has left running elsewhere.
- */
+/** Any other node would start the resource without its data. */
 function localData(scores: ScoreSheet, instance: PrimitiveInstance, { state }: Inputs): ScoreSheet {
-  if (instance.copies.length > 0 || instance.targetRole === 'Stopped') return scores;
   const home = localDataNode(state, instance);
   if (home === undefined) return scores;
-  const score = primitivesOf(topOf(instance, false))
-    .filter((one) => one === instance || one.activeNodes.some((node) => node !== home))
-    .reduce((sum, one) => sum + Math.max(1, one.stickiness), 0);
-  const reason = 'it has left data on the local disk there';
-  return scores.plusOn(home, { type: 'status', reason }, Math.min(score, INFINITY));
+  return scores.banning({ type: 'status', reason: `its data is only on ${home}` }, ({ name }) => name !== home);
 }
 
 /** After a split brain, the duplicate that has run longest is the one that most clients are using. */

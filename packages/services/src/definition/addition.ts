@@ -13,13 +13,14 @@ import { endpointsOf } from '../steps/clients.ts';
 import type { OutsideCopies } from '../steps/copies-outside.ts';
 import type { ServiceAddition } from '../steps/steps.ts';
 import { startupOf } from './change-plan.ts';
-import { assign, edited } from './draft-edits.ts';
+import { edited } from './draft-edits.ts';
 import { withSettings } from './edit.ts';
 import { withMarks } from './marks.ts';
 import type { SurveyedProgram } from './preflight.ts';
 import { definitionOf } from './recipe.ts';
 import type { ServiceRequest } from './request.ts';
 import {
+  declaredStorage,
   describeDifference,
   differences,
   noSettings,
@@ -38,6 +39,9 @@ const derived: readonly string[] = [
   'standbyFiles',
   'needs',
   'hasNoData',
+  'hasLocalData',
+  'hasSharedData',
+  'dataNode',
   'fastFailoverMs',
 ];
 
@@ -56,12 +60,11 @@ export function withNewService(
     throw refused(
       `${taken} already exists with other settings. Choose another name, or edit it (${sh`systole configure edit ${taken}`})`,
     );
-  const plain = fitted(before, name, text);
-  const base =
-    settings.hasNoData === true ? edited(plain, (draft) => assign(draft, name, 'meta', 'data-storage', 'none')) : plain;
+  const base = fitted(before, name, text);
   const hasOnePart = programs.length === 1 && settings.addresses.length <= 1;
   const fitsRecipe = settings.needs.length === 0 && (settings.fastFailoverMs ?? settings.checkTimeout) === undefined;
-  if (hasOnePart && fitsRecipe && base === plain) return { configuration: withMarks(base, name), text };
+  if (hasOnePart && fitsRecipe && declaredStorage(settings) === undefined)
+    return { configuration: withMarks(base, name), text };
   const configuration = withMarks(withSettings(base, request, programs), name);
   const items = fromConfiguration(configuration);
   const added = items.filter(
@@ -106,8 +109,8 @@ export function isDefinedAs(
   );
 }
 
-/** The service stays where it was running, because its data may be there. */
-export function nearItsData(
+/** The service starts where it was running, so that clients which use that node's address still reach it. */
+export function whereItRan(
   configuration: Configuration,
   name: string,
   running: readonly string[],

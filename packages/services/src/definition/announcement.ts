@@ -16,7 +16,7 @@ const describeProgram = ({ kind, value }: Program): string =>
   ({ unit: value, command: `the command "${value}"`, compose: `the Compose project in ${value}` })[kind];
 
 function describePlacement(
-  { programs, addresses, isStateless }: Settings,
+  { programs, addresses, isStateless, dataNode }: Settings,
   nodes: readonly string[],
 ): readonly string[] {
   const what = programs.map(describeProgram).join(', then ');
@@ -27,10 +27,13 @@ function describePlacement(
       `run ${what} on ${second === undefined ? 'every node' : nodes.join(', ')}`,
       ...(ips === '' ? [] : [`put ${ips} on one node where it works, and move it if that node or its instance fails`]),
     ];
+  const at = ips === '' ? '' : ` at ${ips}`;
+  if (dataNode !== undefined)
+    return [`run ${what}${at} only on ${dataNode}, which has its data, and restart it if it fails`];
   const where = second === undefined ? `on ${first ?? 'one node'}` : `on one of ${nodes.join(', ')}`;
   const recovery =
     second === undefined ? 'restart it if it fails' : 'restart it or move it to another node if it fails';
-  return [`run ${what} ${where}${ips === '' ? '' : ` at ${ips}`}, and ${recovery}`];
+  return [`run ${what} ${where}${at}, and ${recovery}`];
 }
 
 /** Each step continues the sentence "The command will". */

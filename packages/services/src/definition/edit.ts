@@ -5,6 +5,7 @@ import { defined } from '@systole/kernel';
 import type { Draft } from '@systole/language/draft/draft';
 import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '../parts.ts';
+import { assignDataNode } from './data-nodes.ts';
 import { assign, changeMembers, edited, freeId, primitiveFrom, putPrimitive } from './draft-edits.ts';
 import { withAddresses } from './edit-addresses.ts';
 import { withNeeds } from './edit-needs.ts';
@@ -12,6 +13,7 @@ import type { SurveyedProgram } from './preflight.ts';
 import { definitionOf, knownChecks } from './recipe.ts';
 import type { ServiceRequest } from './request.ts';
 import {
+  declaredStorage,
   isSameProgram,
   layoutOf,
   metaOf,
@@ -163,9 +165,11 @@ function withValues(
   const isChanged = (setting: Setting): boolean =>
     named.has(setting) && (settings[setting] || undefined) !== current[setting];
   return edited(configuration, (draft) => {
-    if (isChanged('hasNoData'))
-      for (const id of new Set([name, ...[...containers, ...own].map((one) => one.id)]))
-        assign(draft, id, 'meta', 'data-storage', id === name && settings.hasNoData === true ? 'none' : undefined);
+    const storage = declaredStorage(settings);
+    if (isChanged('hasNoData') || isChanged('hasLocalData') || isChanged('hasSharedData')) {
+      for (const id of service.ids) assign(draft, id, 'meta', 'data-storage', id === name ? storage : undefined);
+      if (storage !== undefined) assignDataNode(draft, service.ids, { service: name, node: settings.dataNode });
+    } else if (isChanged('dataNode')) assignDataNode(draft, service.ids, { service: name, node: settings.dataNode });
     if (isChanged('fastFailoverMs')) {
       const { fastFailoverMs: ms } = settings;
       assign(draft, name, 'meta', 'fast-failover', ms === undefined ? undefined : `${ms}ms`);

@@ -3,6 +3,7 @@ import type { ServiceSurveyRequest } from '@systole/api';
 import {
   allPrimitives,
   type Configuration,
+  dataNodeOf,
   fastFailoversOf,
   healthChecks,
   maskValue,
@@ -32,7 +33,12 @@ export interface Settings {
   readonly check?: string | undefined;
   readonly checkTimeout?: string | undefined;
   readonly isStateless: boolean;
+  /** At most one of these three is true. */
   readonly hasNoData?: boolean | undefined;
+  readonly hasLocalData?: boolean | undefined;
+  readonly hasSharedData?: boolean | undefined;
+  /** The node that has the data, with `hasLocalData`. */
+  readonly dataNode?: string | undefined;
   readonly fastFailoverMs?: number | undefined;
   readonly needs: readonly string[];
   readonly startTimeoutMs?: number | undefined;
@@ -67,8 +73,17 @@ export const singleOptions = {
   isForking: 'forking',
   engine: 'engine',
   hasNoData: 'no-data',
+  hasLocalData: 'local-data',
+  hasSharedData: 'shared-data',
+  dataNode: 'data-from',
   fastFailoverMs: 'fast-failover',
 } as const satisfies Partial<Record<Setting, string>>;
+
+/** The value of `data-storage` that each flag declares. */
+export const storageFlags = { hasNoData: 'none', hasLocalData: 'local', hasSharedData: 'shared' } as const;
+
+export const declaredStorage = (settings: Settings): string | undefined =>
+  Object.entries(storageFlags).find(([flag]) => settings[flag as keyof typeof storageFlags] === true)?.[1];
 
 /** The cluster's stop timeout must expire after the unit's own. */
 export const unitMarginMs = 10_000;
@@ -140,6 +155,7 @@ export function readSettings(configuration: Configuration, service: ServiceParts
   const joined = (name: string, separator: string): string | undefined =>
     [...new Set([...own, ...containers].flatMap((one) => metaOf(one, name) || []))].join(separator) || undefined;
   const isPromotable = containers.some((one) => parseBoolean(metaOf(one, 'promotable') ?? '') === true);
+  const storage = [...containers, ...own].map((one) => metaOf(one, 'data-storage')).find(Boolean);
   return {
     programs: own.flatMap((one) => programOf(one) ?? []),
     addresses: service.addresses.map(({ ip }, index) => ({
@@ -152,7 +168,10 @@ export function readSettings(configuration: Configuration, service: ServiceParts
       .map((one) => metaOf(one, 'health-check-timeout'))
       .find(Boolean),
     isStateless: service.isCloned && !isPromotable,
-    hasNoData: [...containers, ...own].some((one) => metaOf(one, 'data-storage') === 'none') || undefined,
+    hasNoData: storage === 'none' || undefined,
+    hasLocalData: storage === 'local' || undefined,
+    hasSharedData: storage === 'shared' || undefined,
+    dataNode: storage === 'local' ? dataNodeOf(configuration, service.name) : undefined,
     fastFailoverMs: fastFailoversOf(configuration).find((one) => one.service.name === service.name)?.delayMs,
     needs: [...new Set(service.needs.flatMap((one) => (one.isSetting ? one.service : [])))],
     startTimeoutMs: longest(own.map((one) => timeoutOf(one, 'start'))),

@@ -3,6 +3,7 @@ import type { ServiceData } from '@systole/api';
 import {
   allPrimitives,
   type Configuration,
+  dataNodesOf,
   metaAttribute,
   mustRunOnce,
   recoveryClass,
@@ -45,6 +46,8 @@ interface Configured {
   readonly place: Place | undefined;
   /** Whether what the nodes find can change the result. */
   readonly isInspected: boolean;
+  /** The node to which its local data binds it. */
+  readonly node: string | undefined;
 }
 
 interface Agent {
@@ -83,7 +86,7 @@ function configure(configuration: Configuration): ReadonlyMap<string, Configured
         type: (agent ?? templates.get(template)?.agent)?.type,
         values: unconditionalValues([...parameters, ...(templates.get(template)?.parameters ?? [])]),
       }));
-  const classify = (service: ServiceParts): Omit<Configured, 'service'> => {
+  const classify = (service: ServiceParts): Omit<Configured, 'service' | 'node'> => {
     const { name, volume, needs, isCloned, servers } = service;
     const metas = topsOf(name)
       .flatMap(resourcesWithin)
@@ -105,10 +108,11 @@ function configure(configuration: Configuration): ReadonlyMap<string, Configured
     // A failover moves no instance of a clone, and a bundle names its own storage.
     return { place, isInspected: !isCloned && byId.get(name)?.kind !== 'bundle' };
   };
+  const nodes = new Map([...dataNodesOf(configuration).values()].map(({ service, node }) => [service, node]));
   return new Map(
     [...services.values()]
       .filter(({ name }) => mustRunOnce(recoveryClass(configuration, name)))
-      .map((service) => [service.name, { service, ...classify(service) }]),
+      .map((service) => [service.name, { service, node: nodes.get(service.name), ...classify(service) }]),
   );
 }
 
@@ -132,7 +136,7 @@ const pathsOf = (directories: readonly DataDirectory[]): readonly string[] => [
   ...new Set(directories.map(({ path }) => path)),
 ];
 
-function placeOf({ place: configured, isInspected }: Configured, observed: readonly ObservedData[]): Place {
+function placeOf({ place: configured, isInspected, node }: Configured, observed: readonly ObservedData[]): Place {
   const found = isInspected ? observed.flatMap(({ directories = [] }) => directories) : [];
   const [remote] = found.filter(({ storage }) => storage !== 'local');
   const place: Place | undefined =
@@ -150,6 +154,8 @@ function placeOf({ place: configured, isInspected }: Configured, observed: reado
   );
   if (local.length > 0) return { storage: 'local', directories: pathsOf(local), isInferred: true };
   if (place !== undefined) return place;
+  // The node may be offline, or may not have found the data again since the service has restarted.
+  if (node !== undefined) return { storage: 'local', directories: [], isInferred: true };
   return isInspected && observed.length > 0
     ? { storage: 'none', directories: [], note: 'no data found', isInferred: true }
     : { storage: 'unknown', directories: [] };
@@ -176,15 +182,26 @@ export function hasLocalData(
   return verdicts;
 }
 
+/** Where a service keeps its data, according to its configuration and to what one node has found. */
+export function storageOf(
+  configuration: Configuration,
+  name: string,
+  observed: readonly ObservedData[],
+): Pick<Place, 'storage' | 'isInferred'> | undefined {
+  const configured = configuredIn(configuration).get(name);
+  return configured && (configured.place ?? placeOf(configured, observed));
+}
+
 /** Docker and Podman give such a volume a random name, so no other node would use a replica of its directory. */
 export const isAnonymousVolume = (path: string): boolean => /\/volumes\/[\da-f]{64}\/_data$/u.test(path);
 
 /** How to make these local directories follow a service. `replicated` are the directories of its volume. */
-export function replicationAdvice(name: string, directories: readonly string[], replicated: readonly string[]): string {
+function replicationAdvice(name: string, directories: readonly string[], replicated: readonly string[]): string {
   if (replicated.length > 0) return `configure ${name} to keep that data in ${listed(replicated)}, and restart it`;
   const command = (options: string): string => `${sh`systole service set ${name}`} ${options} --disk DEVICE`;
   if (directories.some(isAnonymousVolume))
     return `move the data of each anonymous volume to a directory, mount that in the Compose file, and replicate it: ${command('--data DIRECTORY')}`;
+  if (directories.length === 0) return `replicate it to a spare disk: ${command('--data DIRECTORY')}`;
   const options = directories.map((directory) => sh`--data ${directory}`).join(' ');
   return `replicate it to a spare disk, with any other data that was not found: ${command(options)}`;
 }
@@ -198,7 +215,7 @@ export const isUnknown = ({ storage, isInferred }: Pick<ServiceData, 'storage' |
 
 /** How to settle whether a service has data. */
 export const declarationAdvice = (name: string): string =>
-  `if ${name} has data, replicate it: ${sh`systole service set ${name}`} --data DIRECTORY --disk DEVICE; if not: ${sh`systole service set ${name} --no-data`}`;
+  `declare where its data is: ${sh`systole service set ${name}`} with --no-data, --local-data, --shared-data, or --data DIRECTORY --disk DEVICE`;
 
 /** Undefined for a service that allows duplicates, which by definition has no data of its own. */
 export function serviceData(
@@ -213,7 +230,12 @@ export function serviceData(
   // JSON and the metrics report `none` also if no data was found.
   const word = isUnknown(place) ? 'unknown' : storage;
   const directories = paths.map((path) => printable(path));
-  const details = [listed(directories), note ?? ''].filter((part) => part !== '').join(', ');
+  const details = [
+    listed(directories),
+    (storage === 'local' && configured.node !== undefined ? `on ${configured.node}` : note) ?? '',
+  ]
+    .filter((part) => part !== '')
+    .join(', ');
   return {
     storage,
     directories,

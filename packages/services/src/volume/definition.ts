@@ -2,6 +2,7 @@
 import {
   type Configuration,
   withPurpose,
+  resourcesWithin,
   soleCopyId,
   soleCopyRecord,
   type Volume,
@@ -76,7 +77,8 @@ export function withVolume(configuration: Configuration, volume: Volume, source:
   ];
   const added = edited(withCopies(fitted(configuration, name, statements.join('\n')), volume), (draft) => {
     recordSoleCopy(draft, volume, source, 'created');
-    assign(draft, name, 'meta', 'data-storage', undefined);
+    for (const { id } of configuration.resources.filter((one) => one.id === name).flatMap(resourcesWithin))
+      for (const meta of ['data-storage', 'data-node']) assign(draft, id, 'meta', meta, undefined);
   });
   return withMarks(added, name);
 }

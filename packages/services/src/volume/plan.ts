@@ -33,7 +33,10 @@ export interface VolumePlan {
 }
 
 /** The service runs only on the nodes that have a copy, so the others need not have it installed. */
-export function onDataNodes(surveys: Surveys, { copies }: Volume): Surveys {
+export function onDataNodes(
+  surveys: Surveys,
+  { copies }: { readonly copies: readonly Pick<VolumeCopy, 'node'>[] },
+): Surveys {
   const only = <Each extends Surveys['addresses' | 'programs'][number]>(one: Each): Each => ({
     ...one,
     nodes: one.nodes.filter(({ node }) => copies.some((copy) => copy.node === node)),
@@ -41,7 +44,7 @@ export function onDataNodes(surveys: Surveys, { copies }: Volume): Surveys {
   return { ...surveys, programs: surveys.programs.map(only), addresses: surveys.addresses.map(only) };
 }
 
-/** A volume marks its service, and replaces `--no-data`. A rollback restores these values. */
+/** A volume marks its service, and replaces what was declared about its data. A rollback restores these values. */
 function changedMeta(
   before: Configuration,
   after: Configuration,
@@ -49,7 +52,7 @@ function changedMeta(
 ): NonNullable<VolumeSetup['previousMeta']> {
   const [old, next] = [new Draft(before), new Draft(after)];
   return serviceNamed(before, service).ids.flatMap((id) =>
-    [serviceMetaName, serviceRoleMetaName, 'data-storage'].flatMap((name) => {
+    [serviceMetaName, serviceRoleMetaName, 'data-storage', 'data-node'].flatMap((name) => {
       const value = readValue(old.need(id), 'meta', name);
       return value === readValue(next.need(id), 'meta', name)
         ? []

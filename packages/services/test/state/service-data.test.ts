@@ -92,7 +92,7 @@ const serviceIn = (cib: Cib): ServiceRow => {
 test('the analysis says that it assumes a service to have no data, until that has been declared', () => {
   const assumption = {
     text: 'wiki keeps no data on a local disk',
-    fix: expect.stringContaining('set wiki --no-data') as string,
+    fix: expect.stringContaining('set wiki with --no-data') as string,
   };
   const inspected = serviceIn(found(running, []));
   // Scripts and metrics keep the value of release 0.7.0.
@@ -127,17 +127,12 @@ test('a planned move warns of the data that it leaves behind', () => {
   expect(after('node standby n2')).toEqual([]);
 });
 
-test('a start warns if the node with the data is unavailable', () => {
-  const stopped = withAttributeUpdate(cluster([fence, `${unit} meta target-role=Stopped`]), {
-    node: 'n2',
-    values: { '#local-data-wiki': '1000' },
+test('a service that is bound to its node would not be recovered, and the fix is a command', async () => {
+  const facts = factsOf(found(cluster([fence, `${unit} meta data-node=n1`]), [leftover]));
+  const losses = await analyzeLosses(facts, (cib, node) => Promise.resolve(strandedServices(cib, node, present)));
+  expect(summarizeLosses(withLocalData(losses, facts), [])).toMatchObject({
+    summary:
+      'Would not survive the loss of n1: wiki could not be recovered, because its data in /var/lib/wiki is only on n1',
+    fix: expect.stringContaining('systole service set wiki --data /var/lib/wiki --disk DEVICE') as string,
   });
-  const after = (...lines: string[]) =>
-    dataLeftBehind(factsOf(stopped), factsOf(settled(edited(stopped, lines), present)));
-  expect(after('resource start wiki')).toEqual([]);
-  expect(after('node standby n2')).toEqual([]);
-  expect(after('node standby n2', 'resource start wiki')).toMatchObject([
-    { text: 'wiki would start on n3 without the local data that it has left on n2' },
-  ]);
-  expect(after('node standby n2', `configure ${unit} meta data-storage=none`)).toEqual([]);
 });

@@ -4,7 +4,7 @@ import type { Present } from '@systole/diagnostics/decision/plan';
 import type { DrivenClaim } from '@systole/procedures/driven-record';
 import type { Observation } from '@systole/procedures/host';
 import { refused } from '@systole/procedures/run';
-import { nearItsData, planAddition, withNewService } from '@systole/services/definition/addition';
+import { planAddition, whereItRan, withNewService } from '@systole/services/definition/addition';
 import { planChange, stagesOf, startupOf } from '@systole/services/definition/change-plan';
 import { planRemoval } from '@systole/services/definition/removal';
 import type { ServiceRequest } from '@systole/services/definition/request';
@@ -90,7 +90,7 @@ function addition(context: Context): Planned {
     return { kind: 'service-replicate', node: plan.source.node, input: setupOf(cib, configuration, plan, outside) };
   }
   const homes = settings.isStateless ? [] : nodesWithData(name, outside, false);
-  const input = planAddition(cib, nearItsData(configuration, name, homes, status), name, outside);
+  const input = planAddition(cib, whereItRan(configuration, name, homes, status), name, outside);
   return { kind: 'service-add', input };
 }
 

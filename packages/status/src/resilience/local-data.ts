@@ -1,11 +1,9 @@
 /** Services that a failover would separate from their data. */
 import type { Loss, LossProblem, ServiceData, ServiceRow, WeakPoint } from '@systole/api';
-import { namesIn } from '@systole/api/resource-names';
-import { type Cib, resourceIdOf } from '@systole/cib';
+import { type Cib, dataNodesOf, resourceIdOf } from '@systole/cib';
 import { leasesOf } from '@systole/crm';
-import { localDataIn } from '@systole/diagnostics/findings/local-data';
-import { defined, sh } from '@systole/kernel';
-import { declarationAdvice, hasLocalData, isUnknown, serviceData } from '@systole/services/state/service-data';
+import { defined } from '@systole/kernel';
+import { declarationAdvice, isUnknown, serviceData } from '@systole/services/state/service-data';
 import { type ServiceDefinition, serviceDefinitions } from '@systole/services/state/service-rows';
 import { listed, type LossFacts } from './loss-facts.ts';
 import { readinessIn } from './readiness.ts';
@@ -59,6 +57,15 @@ export function withLocalData(losses: readonly Loss[], facts: LossFacts): readon
   });
 }
 
+/** Why a resource cannot be recovered, if its local data binds it to its node. */
+export function localDataObstacle(facts: LossFacts, resource: string): WeakPoint | undefined {
+  const { service, node } = dataNodesOf(facts.cib.configuration).get(resource) ?? {};
+  const data = node === undefined ? undefined : withLocalDataIn(facts).find(({ name }) => name === service)?.data;
+  if (data?.fix === undefined) return undefined;
+  const where = data.directories.length === 0 ? '' : ` in ${listed(data.directories)}`;
+  return { text: `its data${where} is only on ${node}`, fix: data.fix };
+}
+
 /** The analysis treats a service as having no data until some is found. A failover moves no instance of a clone. */
 export function dataAssumption(services: readonly ServiceRow[]): WeakPoint | undefined {
   const names = services.flatMap(({ name, state, isCloned, data }) =>
@@ -69,28 +76,8 @@ export function dataAssumption(services: readonly ServiceRow[]): WeakPoint | und
   return { text, fix: declarationAdvice(names[0]) };
 }
 
-/** The services that a planned operation would move or start away from their data. */
-export const dataLeftBehind = (before: LossFacts, after: LossFacts): readonly WeakPoint[] => [
-  ...movedFromData(before, after),
-  ...startedWithoutData(before, after),
-];
-
-/** Only a running service can be inspected, so for a stopped one the nodes' marks show where its data is. */
-function startedWithoutData(before: LossFacts, after: LossFacts): readonly WeakPoint[] {
-  const undeclared = hasLocalData(after.cib.configuration, []);
-  const hostsIn = ({ report }: LossFacts, id: string): readonly string[] =>
-    report.resources.find((row) => row.id === id)?.nodes ?? [];
-  return [...localDataIn(before.cib)].flatMap(([id, holders]) => {
-    const [to] = hostsIn(after, id);
-    if (to === undefined || holders.includes(to) || hostsIn(before, id).length > 0 || !undeclared.has(id)) return [];
-    return {
-      text: `${namesIn(after.report).serviceOf(id)} would start on ${to} without the local data that it has left on ${listed(holders)}`,
-      fix: `if it needs that data, make sure that it can run there first; to see why it cannot: ${sh`systole explain ${id}`}`,
-    };
-  });
-}
-
-function movedFromData(before: LossFacts, after: LossFacts): readonly WeakPoint[] {
+/** The services that a planned operation would move away from what they write outside their volume or shared storage. */
+export function dataLeftBehind(before: LossFacts, after: LossFacts): readonly WeakPoint[] {
   const services = withLocalDataIn(before);
   const moved = services.length === 0 ? [] : servicesWithData(after.cib, after.report.resources);
   return services.flatMap(({ name, hosts: [from], data: { directories, fix = '' } }) => {

@@ -1,6 +1,6 @@
 /** Prepares the policy engine's input for a prediction, and turns the stranded services into problems with a fix each. */
 import { isOutsidePair, notSetUp, postgresqlPairs } from '@systole/admission/lint/postgresql';
-import type { LossProblem } from '@systole/api';
+import type { LossProblem, WeakPoint } from '@systole/api';
 import {
   type Cib,
   clusterOption,
@@ -20,6 +20,7 @@ import {
 } from '@systole/diagnostics/decision/prediction';
 import { describeReplicas, replicaAdvice, staleReplicas } from '@systole/diagnostics/findings/replicas';
 import { sh } from '@systole/kernel';
+import { localDataObstacle } from './local-data.ts';
 import { listed, type LossFacts, namesListedMax } from './loss-facts.ts';
 import type { Missing } from './missing-software.ts';
 import { stoppedNeedOf } from './stopped-needs.ts';
@@ -61,6 +62,10 @@ function addressColocations(missing: readonly Missing[]): readonly Colocation[] 
   }));
 }
 
+/** An obstacle that applies to every other node. */
+const ownObstacleOf = (facts: LossFacts, resource: string): WeakPoint | undefined =>
+  localDataObstacle(facts, resource) ?? stoppedNeedOf(facts, resource);
+
 /** One problem for each distinct fix. Resources that are stranded only because they depend on others count towards the first. */
 export function placementProblems(
   facts: LossFacts,
@@ -72,7 +77,7 @@ export function placementProblems(
   if (firstCause === undefined) return [];
   const diagnosed = causes.flatMap((cause) => {
     const absent = missing.filter(({ resource, node }) => resource === cause.resource && node !== lost);
-    const fix = stoppedNeedOf(facts, cause.resource)?.fix ?? fixFor(facts, lost, cause, absent);
+    const fix = ownObstacleOf(facts, cause.resource)?.fix ?? fixFor(facts, lost, cause, absent);
     return fix === undefined ? [] : [{ cause, absent, fix }];
   });
   const { resource } = firstCause;
@@ -91,8 +96,8 @@ export function placementProblems(
     const stale = staleReplicas(facts.report.resources, first.cause.resource, [lost]).slice(0, namesListedMax);
     let why = reasons.length === 0 ? '' : ` (${reasons.join('; ')})`;
     if (stale.length > 0) why = `, because ${describeReplicas(stale)}`;
-    const need = stoppedNeedOf(facts, first.cause.resource);
-    if (need !== undefined) why = `, because ${need.text}`;
+    const obstacle = ownObstacleOf(facts, first.cause.resource);
+    if (obstacle !== undefined) why = `, because ${obstacle.text}`;
     const { isUnpromoted, staleSuccessor } = first.cause;
     const isPromotion = isUnpromoted && names.partOf(first.cause.resource)?.kind !== 'data';
     const outcome =

@@ -1,13 +1,13 @@
 /** `systole service add`: checks the nodes, creates a service from a recipe, and rolls back if it does not start. */
-import type { ServiceSurvey } from '@systole/api';
 import { mustRunOnce, recoveryClass, resourceIdOf } from '@systole/cib';
 import { indented, sh, SystoleError } from '@systole/kernel';
 import { progressOf } from '@systole/procedures/driven-record';
 import { refused } from '@systole/procedures/run';
-import { isDefinedAs, nearItsData, planAddition, withNewService } from '@systole/services/definition/addition';
+import { isDefinedAs, planAddition, whereItRan, withNewService } from '@systole/services/definition/addition';
 import { describeSteps } from '@systole/services/definition/announcement';
+import { withFirstDataNode } from '@systole/services/definition/data-choice';
 import { surveyedNodes } from '@systole/services/definition/objections';
-import { refuseDuplicates, type SurveyedProgram } from '@systole/services/definition/preflight';
+import { refuseDuplicates } from '@systole/services/definition/preflight';
 import type { ServiceRequest } from '@systole/services/definition/request';
 import { targetOf } from '@systole/services/definition/settings';
 import { nodesWithData, outsideCopies } from '@systole/services/definition/unit-installation';
@@ -21,7 +21,7 @@ import { ignoreRequestError } from '../../shell/failure.ts';
 import { survey } from '../../shell/survey.ts';
 import { checkService } from './checks.ts';
 import { describeService, serviceRow } from './list.ts';
-import { askAboutLocalData, noteUnknownData, warnOfLocalData } from './local-data.ts';
+import { needDataNodes, withDataChoice } from './local-data.ts';
 import { surveyNodes } from './nodes.ts';
 import { announcing, commandLine, inTurn, runService, type Turn } from './procedure.ts';
 import { announce, needSuccess } from './report.ts';
@@ -66,10 +66,14 @@ async function addService(
     );
   }
   refuseDuplicates(cib.configuration, given);
-  const request = await askAboutLocalData(context, given, everywhere.programs);
+  const chosen = await withDataChoice(context, given, everywhere);
+  const request = withFirstDataNode(chosen, everywhere.programs, await context.client.status());
+  const { dataNode } = request.settings;
+  if (dataNode !== undefined) await needDataNodes(context, name);
   const plan =
     request.storage && (await planVolume(context, cib.configuration, [request, request.storage], everywhere));
-  const surveys = plan === undefined ? everywhere : onDataNodes(everywhere, plan.volume);
+  const copies = plan?.volume.copies ?? (dataNode === undefined ? undefined : [{ node: dataNode }]);
+  const surveys = copies === undefined ? everywhere : onDataNodes(everywhere, { copies });
   const { configuration, text } = withNewService(cib.configuration, request, surveys.programs);
   const final = plan === undefined ? configuration : withVolume(configuration, plan.volume, plan.source.node);
   await checkService(context, request, surveys, [cib, { ...cib, configuration: final }]);
@@ -78,9 +82,9 @@ async function addService(
     outsideCopies(targetOf(name, settings, program), nodes),
   );
   const homes =
-    settings.isStateless || plan !== undefined ? [] : nodesWithData(name, outside, context.options.isForced);
+    settings.isStateless || copies !== undefined ? [] : nodesWithData(name, outside, context.options.isForced);
   const steps = describeSteps({
-    settings,
+    settings: request.settings,
     nodes: surveyedNodes(surveys),
     outside,
     volumeSteps: plan?.steps,
@@ -93,7 +97,7 @@ async function addService(
     );
   announce(context, `The command will:${indented(steps)}`);
   const status = await context.client.status();
-  const input = planAddition(cib, nearItsData(configuration, name, homes, status), name, outside);
+  const input = planAddition(cib, whereItRan(configuration, name, homes, status), name, outside);
   const command = commandLine('add', args, configuration);
   const claim = { kind: 'service-add', node: status.node, command, input };
   const withData = plan && {
@@ -113,7 +117,6 @@ async function addService(
     verb: 'added',
     restored: restored.join(''),
   });
-  await warnAfterStart(context, request, surveys.programs, plan?.volume.directories);
   const row = serviceRow(serviceNamed((await context.client.cib()).configuration, name), await context.client.status());
   context.answer(
     { ...row, changed: true, text },
@@ -139,22 +142,4 @@ function explainingTheWait(context: Context, { name, settings: { check } }: Serv
     await explain(check).catch(ignoreRequestError);
     explainedAt = performance.now();
   };
-}
-
-async function warnAfterStart(
-  context: Context,
-  request: ServiceRequest,
-  programs: readonly SurveyedProgram[],
-  replicated: readonly string[] | undefined,
-): Promise<void> {
-  const { name, settings } = request;
-  const surveys: (readonly ServiceSurvey[])[] = [];
-  for (const { program } of programs) {
-    // Only a running service shows which files it writes.
-    if (settings.isStateless) continue;
-    const found = await survey(context, { ...targetOf(name, settings, program), isFull: true });
-    warnOfLocalData(context, request, found.nodes, replicated);
-    surveys.push(found.nodes);
-  }
-  noteUnknownData(context, request, surveys);
 }

@@ -5,11 +5,9 @@ import { refused } from '@systole/procedures/run';
 import { type Existing, nodesToFence, objectionsTo, stopLimitRemark } from '@systole/services/definition/objections';
 import type { Surveys } from '@systole/services/definition/preflight';
 import type { ServiceRequest } from '@systole/services/definition/request';
-import { serviceNamed } from '@systole/services/parts';
 import { admitLocally, overrideOf, printWarnings } from '../../shell/admission.ts';
 import type { Context } from '../../shell/context.ts';
 import { warnOfRiskyChange } from '../../shell/resilience.ts';
-import { warnOfLocalData } from './local-data.ts';
 
 /** @throws SystoleError `refused` with all problems, unless the command is forced. */
 export async function checkService(
@@ -33,9 +31,6 @@ export async function checkService(
       problems,
     });
   for (const text of [...problems, ...warnings]) context.remark(`warning: ${text}`);
-  const { volume } = serviceNamed(after.configuration, name);
-  if (named.has('programs'))
-    for (const { nodes } of surveys.programs) warnOfLocalData(context, request, nodes, volume?.directories);
   if (existing === undefined || named.has('stopTimeoutMs')) {
     const remark = stopLimitRemark(request, after.configuration, await context.client.status());
     if (remark !== undefined) context.remark(remark);

@@ -1,122 +1,97 @@
-/** Warns, or asks on a terminal, if a service that runs on one node at a time keeps data that a failover would leave behind. */
-import type { ServiceSurvey } from '@systole/api';
+/** Makes the operator say where a service that runs on one node at a time keeps its data. What the nodes find is only a suggestion. */
 import { printable, sh } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
-import type { SurveyedProgram } from '@systole/services/definition/preflight';
+import type { Surveys } from '@systole/services/definition/preflight';
 import type { ServiceRequest } from '@systole/services/definition/request';
-import {
-  declarationAdvice,
-  isAnonymousVolume,
-  isWithin,
-  replicationAdvice,
-} from '@systole/services/state/service-data';
+import { declaredStorage } from '@systole/services/definition/settings';
+import { isAnonymousVolume } from '@systole/services/state/service-data';
 import { formatSize } from '@systole/services/volume/checks';
+import { foundDirectories } from '@systole/services/volume/setup-choice';
 import type { Context } from '../../shell/context.ts';
+import { anyProgram, survey } from '../../shell/survey.ts';
 import { surveyStorage } from './volume-survey.ts';
 
-const mayLeaveData = ({ settings }: ServiceRequest, nodes: readonly ServiceSurvey[]): boolean =>
-  !settings.isStateless && settings.hasNoData !== true && nodes.length > 1;
+const declarations = [
+  ['local-data', 'hasLocalData', 'it stays on one node; the service runs only there, and waits if that node is down'],
+  ['shared-data', 'hasSharedData', 'it is on storage that every node reaches, such as NFS'],
+  ['no-data', 'hasNoData', 'the service needs none of its local files after a failover'],
+] as const;
 
-function localDirectories(request: ServiceRequest, nodes: readonly ServiceSurvey[]): readonly string[] {
-  if (!mayLeaveData(request, nodes)) return [];
-  return [...new Set(nodes.flatMap(({ installation }) => installation?.stateDirectories ?? []))];
+const listOf = (rows: readonly (readonly [string, string])[]): string =>
+  rows.map(([word, meaning]) => `\n  ${word.padEnd(13)}  ${meaning}`).join('');
+
+function replicationOptions(directories: readonly string[]): string {
+  if (directories.some(isAnonymousVolume))
+    return '--data DIRECTORY --disk DEVICE, after you have replaced each anonymous volume with a directory';
+  return `${directories.map((path) => sh`--data ${path}`).join(' ') || '--data DIRECTORY'} --disk DEVICE`;
 }
 
-const dataOptions = (directories: readonly string[]): string => directories.map((path) => sh`--data ${path}`).join(' ');
-
-/** Names each directory once, although the nodes are surveyed before and after the start. */
-export function warnOfLocalData(
-  context: Context,
-  request: ServiceRequest,
-  nodes: readonly ServiceSurvey[],
-  replicated: readonly string[] = [],
-): void {
-  const { name } = request;
-  const all = localDirectories(request, nodes);
-  // A Compose volume that does not exist on a node is reported by its name.
-  const isReplicated = (path: string): boolean =>
-    replicated.some((one) => isWithin(path, one) || one.endsWith(`/${path}/_data`));
-  for (const directory of all.filter((path) => !isReplicated(path))) {
-    const fact = printable(
-      `warning: ${name} keeps data in ${directory} on a local disk, and Systole does not copy it.`,
-    );
-    const remedy = `To keep it, ${replicationAdvice(name, all, replicated)} (docs/how-to/replicated-data.md)`;
-    if (!context.remarks.some((remark) => remark.startsWith(fact)))
-      context.remark(`${fact} After a failover or a move, it runs without that data. ${printable(remedy)}`);
-  }
-}
-
-/** `surveys` has the nodes' results for each program, after the start. */
-export function noteUnknownData(
-  context: Context,
-  request: ServiceRequest,
-  surveys: readonly (readonly ServiceSurvey[])[],
-): void {
-  const isUnknown = (nodes: readonly ServiceSurvey[]): boolean =>
-    mayLeaveData(request, nodes) && localDirectories(request, nodes).length === 0;
-  if (request.storage === undefined && surveys.length > 0 && surveys.every(isUnknown))
-    context.remark(
-      `note: no local data of ${request.name} was found, but the search can miss some; ${declarationAdvice(request.name)}`,
-    );
-}
-
-/** Returns the request with the operator's answer. @throws SystoleError `refused` if they cancel. */
-export async function askAboutLocalData(
-  context: Context,
-  request: ServiceRequest,
-  programs: readonly SurveyedProgram[],
-): Promise<ServiceRequest> {
-  const { terminal, options } = context;
-  const { name, settings, storage } = request;
-  const directories = [...new Set(programs.flatMap(({ nodes }) => localDirectories(request, nodes)))];
-  if (
-    storage !== undefined ||
-    directories.length === 0 ||
-    !terminal.isInteractive ||
-    options.isForced ||
-    options.isDryRun
-  )
-    return request;
-  const question = { directories: [], disks: [], findsSpares: true };
-  const found = await surveyStorage(context, name, question, []);
+/** The only device that is unused on two nodes. */
+async function spareDisk(context: Context, name: string) {
+  const found = await surveyStorage(context, name, { directories: [], disks: [], findsSpares: true }, []);
   const spares = Map.groupBy(
     found.flatMap((one) => one.storage.spares),
     ({ path }) => path,
   );
   const [[disk] = [], second] = [...spares.values()].filter((all) => all.length >= 2);
-  const hasAnonymous = directories.some(isAnonymousVolume);
-  const offer = second === undefined && !hasAnonymous ? disk : undefined;
-  const manual = hasAnonymous
-    ? '--data DIRECTORY --disk DEVICE, after you have replaced each anonymous volume with a directory'
-    : `${dataOptions(directories)} --disk DEVICE`;
-  const answers = [
-    [
-      'cancel',
-      offer === undefined
-        ? `change nothing. To replicate the data, repeat the command with ${manual}`
-        : 'change nothing',
-    ],
-    ...(offer === undefined
-      ? []
-      : [
-          [
-            'replicate',
-            `replicate it between two nodes, on their unused disk ${offer.path} (${formatSize(offer.bytes)})`,
-          ],
-        ]),
-    ['local', 'leave it on the local disk; the status keeps warning'],
-    ['no-data', 'declare that the service does not need these files after a failover'],
-  ];
-  const text =
-    `${name} keeps data in ${directories.join(', ')}, and possibly elsewhere. After a failover, it would run without that data.\n` +
-    `${answers.map(([word = '', meaning]) => `  ${word.padEnd(9)}  ${meaning}\n`).join('')}What should happen to the data?`;
-  const answer = await terminal.ask(
-    text,
-    answers.map(([word = '']) => word),
+  return second === undefined ? disk : undefined;
+}
+
+/** Returns the request with the operator's answer. @throws SystoleError `refused` if there is none. */
+export async function withDataChoice(
+  context: Context,
+  request: ServiceRequest,
+  surveys: Surveys,
+): Promise<ServiceRequest> {
+  const { terminal, options } = context;
+  const { name, settings, storage, named } = request;
+  if (settings.isStateless || storage !== undefined || declaredStorage(settings) !== undefined) return request;
+  const directories = [...new Set(foundDirectories(surveys))];
+  const found = printable(
+    directories.length === 0
+      ? `No data of ${name} was found, but the search can miss some.`
+      : `${name} keeps data in ${directories.join(', ')}, and possibly elsewhere.`,
   );
-  if (answer === 'replicate' && offer !== undefined)
-    return { ...request, storage: { directories, disks: [{ path: offer.path }] } };
-  if (answer === 'no-data') return { ...request, settings: { ...settings, hasNoData: true } };
-  if (answer === 'local') return request;
-  throw refused(`${name} was not added. To replicate its data, repeat the command with ${manual}`);
+  const replication = printable(replicationOptions(directories));
+  const refusal = refused(
+    `${name} was not added: specify where it keeps its data. ${found} Repeat the command with one of:` +
+      `\n  ${replication}${listOf([
+        ['', 'it is replicated between two nodes'],
+        ...declarations.map(([option, , meaning]) => [`--${option}`, meaning] as const),
+      ])}`,
+    { directories },
+  );
+  if (!terminal.isInteractive || options.isForced || options.isDryRun) throw refusal;
+  const canReplicate = directories.length > 0 && !directories.some(isAnonymousVolume);
+  const disk = canReplicate ? await spareDisk(context, name) : undefined;
+  const answers: (readonly [string, string])[] = [
+    ['cancel', `change nothing. To replicate the data, repeat the command with ${replication}`],
+    ...declarations.map(([option, , meaning]) => [option, meaning] as const),
+  ];
+  if (disk !== undefined)
+    answers.push([
+      'replicate',
+      `replicate it between two nodes, on their unused disk ${disk.path} (${formatSize(disk.bytes)})`,
+    ]);
+  const answer = await terminal.ask(
+    `${found}${listOf(answers)}\nWhere does ${name} keep its data?`,
+    answers.map(([word]) => word),
+  );
+  if (answer === 'replicate' && disk !== undefined)
+    return { ...request, storage: { directories, disks: [{ path: disk.path }] } };
+  const [, flag] = declarations.find(([option]) => option === answer) ?? [];
+  if (flag === undefined) throw refusal;
+  return { ...request, settings: { ...settings, [flag]: true }, named: new Set([...named, flag]) };
+}
+
+/** The policy engine of feature set 15 would start the service on any node. Its surveys lack a field. @throws SystoleError `refused` */
+export async function needDataNodes(context: Context, name: string): Promise<void> {
+  const { nodes } = await survey(context, { name, ...anyProgram, isFull: true });
+  const old = nodes.filter(
+    ({ installation }) => installation !== undefined && installation.hasStoredData === undefined,
+  );
+  if (old.length > 0)
+    throw refused(
+      `--local-data requires the current release of Systole on ${old.map(({ node }) => node).join(', ')}; finish the upgrade first`,
+    );
 }

@@ -24,7 +24,9 @@ export async function surveyNodes(
 ): Promise<{ readonly request: ServiceRequest; readonly surveys: Surveys }> {
   const { name, settings, named } = request;
   const { volume } = servicesOfConfiguration(configuration).find((one) => one.name === name) ?? {};
-  const canRun = (member: string): boolean => volume?.copies.some(({ node }) => node === member) ?? true;
+  const home = current === undefined ? undefined : settings.dataNode;
+  const canRun = (member: string): boolean =>
+    volume?.copies.some(({ node }) => node === member) ?? (home === undefined || member === home);
   const members = (await context.client.status()).nodes.filter((one) => one.kind === 'member' && canRun(one.name));
   announce(context, `Checking ${members.map((one) => one.name).join(', ')} …`);
   const unchecked = new Set<string>();

@@ -22,9 +22,10 @@ import { addOptions, setOptions } from '../../options/service.ts';
 import { durationArgument, pairArgument } from '../../shell/arguments.ts';
 import { type OptionValues, readCommandOptions } from '../../shell/command-options.ts';
 import { UsageError } from '../../shell/failure.ts';
-import { readStorage } from './volume-request.ts';
+import { declaredData, readStorage } from './volume-request.ts';
 
-const example = '  For example: systole service add web --unit nginx --ip 10.0.0.100 --check http://localhost/';
+const example =
+  '  For example: systole service add web --unit nginx --ip 10.0.0.100 --check http://localhost/ --stateless';
 const setExample = '  For example: systole service set web --check http://localhost/health';
 
 /** @throws UsageError */
@@ -58,6 +59,7 @@ export function readChange(args: readonly string[]): readonly [string, (current:
       ...given,
       programs: replacedPrograms(current.programs, given.programs),
       environment: withVariables(current.environment, given.environment ?? []),
+      ...(given.hasLocalData === false && { dataNode: undefined }),
     };
     for (const word of unset) {
       const [option = '', value] = word.replace(/^--/, '').split(/=(.*)/s);
@@ -113,7 +115,7 @@ function givenSettings(options: OptionValues<typeof addOptions>, args: readonly 
     check: options.check?.trim(),
     checkTimeout: checkTimeoutMs === undefined ? undefined : formatDuration(checkTimeoutMs),
     isStateless: options.stateless,
-    hasNoData: options['no-data'],
+    ...declaredData(options),
     fastFailoverMs: duration('fast-failover', fastFailoverMinMs),
     needs: options.needs && [...new Set(options.needs)],
     startTimeoutMs: duration('start-timeout'),
@@ -200,9 +202,11 @@ function without(settings: Settings, option: string, value: string | undefined):
       return { needs: kept(settings.needs, (other, text) => other === text) };
     case 'env':
       return { environment: kept(settings.environment, (word, text) => variableName(word) === variableName(text)) };
+    case 'local-data':
+    case 'data-from':
+      throw new UsageError('specify where the data is instead: --no-data, --shared-data, or --data with --disk');
     case 'data':
     case 'disk':
-    case 'data-from':
       throw new UsageError(
         'to stop replicating, run "systole service remove", which copies the data back, and add the service again',
       );
@@ -242,6 +246,8 @@ function validated(request: ServiceRequest): ServiceRequest {
         throw new UsageError(`--${singleOptions[setting]} requires --${required}`);
   if (!has('command') && named.has('environment') && settings.environment.length > 0)
     throw new UsageError('--env requires --command');
+  if (settings.hasLocalData === true && settings.isStateless)
+    throw new UsageError('--local-data contradicts --stateless, which runs the service on every node');
   if (named.has('check') && settings.check !== undefined) validateCheck(settings.check, settings.isStateless);
   return request;
 }

@@ -1,7 +1,8 @@
 /** `systole service set`: checks the nodes, changes the named settings, and restores the previous ones if the service then fails. */
-import { diff } from '@systole/cib';
+import { dataNodeOf, diff } from '@systole/cib';
 import { indented, SystoleError } from '@systole/kernel';
 import { describeEffects, planChange, stagesOf } from '@systole/services/definition/change-plan';
+import { withKeptDataNode } from '@systole/services/definition/data-choice';
 import { refuseDuplicates } from '@systole/services/definition/preflight';
 import { describeDifference, differences, readSettings } from '@systole/services/definition/settings';
 import { serviceNamed } from '@systole/services/parts';
@@ -10,6 +11,7 @@ import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { checkService } from './checks.ts';
 import { describeService, serviceRow } from './list.ts';
+import { needDataNodes } from './local-data.ts';
 import { surveyNodes } from './nodes.ts';
 import { announcing, commandLine, inTurn, runService } from './procedure.ts';
 import { announce, needSuccess } from './report.ts';
@@ -35,7 +37,11 @@ export async function set(context: Context, args: readonly string[]): Promise<vo
     if (cib.header.hasQuorum !== true) throw new SystoleError('noQuorum', '"service set" requires quorum');
     const service = serviceNamed(cib.configuration, name);
     const current = readSettings(cib.configuration, service);
-    const { request, surveys } = await surveyNodes(context, apply(current), cib.configuration, current);
+    const status = await context.client.status();
+    const { nodes: activeNodes } = serviceRow(service, status);
+    const asked = withKeptDataNode(apply(current), dataNodeOf(cib.configuration, name) ?? activeNodes[0], status);
+    if (asked.named.has('dataNode')) await needDataNodes(context, name);
+    const { request, surveys } = await surveyNodes(context, asked, cib.configuration, current);
     refuseDuplicates(cib.configuration, request, service.ids);
     const stages = stagesOf(cib.configuration, request, surveys.programs);
     const after = { ...cib, configuration: stages.final };
@@ -44,8 +50,7 @@ export async function set(context: Context, args: readonly string[]): Promise<vo
         { service: name, changed: hasChangedVolume },
         `${name} already has ${hasChangedVolume ? 'the other settings' : 'these settings; nothing to change'}`,
       );
-    const status = await context.client.status();
-    await checkService(context, request, surveys, [cib, after], { activeNodes: serviceRow(service, status).nodes });
+    await checkService(context, request, surveys, [cib, after], { activeNodes });
     const input = planChange(cib, present(), request, surveys.programs, stages, context.options.isForced);
     const changes = differences(current, readSettings(stages.final, serviceNamed(stages.final, name)));
     const summary = `change ${name}:${indented(changes.map(describeDifference))}${describeEffects(input)}`;

@@ -27,7 +27,7 @@ function storageRows({ name, isCloned }: ServiceParts, data: ServiceData | undef
     ];
   return [
     ['storage', `${data.description}${data.isInferred === true ? '; found by inspection, so there may be more' : ''}`],
-    ...(data.fix === undefined ? [] : [['warning', `a failover leaves this data behind; ${data.fix}`]]),
+    ...(data.fix === undefined ? [] : [['note', `no other node has this data; ${data.fix}`]]),
   ];
 }
 

@@ -1,7 +1,8 @@
-/** Reads the options that describe a replicated volume. */
+/** Reads the options that say where the data of a service is. */
 import { resolve } from 'node:path';
 import { defined, sh } from '@systole/kernel';
 import type { StorageRequest } from '@systole/services/definition/request';
+import type { Settings } from '@systole/services/definition/settings';
 import { isWithin } from '@systole/services/state/service-data';
 import { UsageError } from '../../shell/failure.ts';
 
@@ -11,7 +12,11 @@ interface StorageOptions {
   readonly 'data-from'?: string;
   readonly stateless?: boolean;
   readonly 'no-data'?: boolean;
+  readonly 'local-data'?: boolean;
+  readonly 'shared-data'?: boolean;
 }
+
+const declarations = ['no-data', 'local-data', 'shared-data'] as const;
 
 const example = '  For example: --data /var/lib/wiki --disk /dev/vdb';
 
@@ -20,11 +25,25 @@ export function readDevice(path: string): string {
   throw new UsageError(`expected a block device such as /dev/vdb, not "${path}"`);
 }
 
+/** One declaration replaces the others. @throws UsageError */
+export function declaredData(options: StorageOptions): Partial<Settings> {
+  const [first, second] = declarations.filter((option) => options[option] === true);
+  if (second !== undefined) throw new UsageError(`--${first} contradicts --${second}`);
+  if (first === undefined) return {};
+  return {
+    hasNoData: first === 'no-data',
+    hasLocalData: first === 'local-data',
+    hasSharedData: first === 'shared-data',
+    dataNode: options['data-from'],
+  };
+}
+
 /** @throws UsageError */
 export function readStorage(options: StorageOptions): StorageRequest | undefined {
   const { data = [], disk = [], 'data-from': source } = options;
-  if (data.length + disk.length === 0 && source === undefined) return undefined;
-  for (const option of ['stateless', 'no-data'] as const)
+  if (data.length + disk.length === 0 && (source === undefined || options['local-data'] === true)) return undefined;
+  if (data.length + disk.length === 0) throw new UsageError('--data-from requires --data or --local-data', example);
+  for (const option of ['stateless', ...declarations] as const)
     if (options[option] === true) throw new UsageError(`--${option} contradicts --data and --disk`);
   const disks = [...new Set(disk)].map((word) => {
     const [, node, path = ''] = /^(?:([^/=]+)=)?(.*)$/s.exec(word) ?? [];
@@ -35,10 +54,7 @@ export function readStorage(options: StorageOptions): StorageRequest | undefined
       'a volume has one disk on each of two nodes. Specify --disk DEVICE, or --disk NODE=DEVICE for each of them',
     );
   if (data.length === 0)
-    throw new UsageError(
-      `--${disk.length > 0 ? 'disk' : 'data-from'} requires --data. To change a disk, see: systole service replace-disk --help`,
-      example,
-    );
+    throw new UsageError('--disk requires --data. To change a disk, see: systole service replace-disk --help', example);
   return { directories: data, disks, ...defined({ source }) };
 }
 

@@ -1,11 +1,12 @@
 /** `systole service set --data` and `--grow`: gives an existing service a replicated volume, and enlarges it. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Cib, resourceIdOf, type Volume } from '@systole/cib';
-import { indented, SystoleError } from '@systole/kernel';
+import { type Cib, dataNodeOf, resourceIdOf, type Volume } from '@systole/cib';
+import { defined, indented, SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { stateOf } from '@systole/procedures/services';
 import { byText } from '@systole/services/by-text';
 import { startupOf } from '@systole/services/definition/change-plan';
+import { needSameDataNode } from '@systole/services/definition/data-choice';
 import { assign } from '@systole/services/definition/draft-edits';
 import type { StorageRequest } from '@systole/services/definition/request';
 import { readSettings } from '@systole/services/definition/settings';
@@ -35,12 +36,15 @@ export async function replicate(
   context: Context,
   turn: Turn,
   name: string,
-  storage: StorageRequest,
+  asked: StorageRequest,
   args: readonly string[],
 ): Promise<Outcome> {
   const cib = await liveCib(context);
   const { configuration } = cib;
   const service = serviceNamed(configuration, name);
+  const home = dataNodeOf(configuration, name);
+  if (asked.source !== undefined) needSameDataNode(name, home, asked.source);
+  const storage = { ...asked, ...defined({ source: home }) };
   if (service.volume !== undefined) {
     await needSameVolume(context, service.volume, storage);
     return { facts: { changed: false }, text: `${name} already has this volume; nothing to change` };
@@ -50,7 +54,7 @@ export async function replicate(
   const settings = readSettings(configuration, service);
   const { request, surveys } = await surveyNodes(
     context,
-    { name, settings, named: new Set() },
+    { name, settings: { ...settings, dataNode: undefined }, named: new Set() },
     configuration,
     settings,
   );

@@ -46,7 +46,7 @@ export class LocalDataMarks {
     this.#path = join(state, 'local-data.json');
   }
 
-  /** Never fails, because the marks are only preferences. */
+  /** Never fails, because the configuration has the lasting record. */
   static async open(state: string, parts: MarksParts): Promise<LocalDataMarks> {
     const marks = new LocalDataMarks(state, parts);
     const accept = ({ startedAt }: { readonly startedAt: Marks }): void => {
@@ -60,13 +60,14 @@ export class LocalDataMarks {
     return marks;
   }
 
-  /** Takes the results of an inspection. They concern running resources, so they need no new transition. */
+  /** Takes the results of an inspection. A new mark concerns a running resource, so only a removal needs a transition. */
   async record(configuration: Configuration, runs: readonly ObservedRun[]): Promise<void> {
     const marks = marksAfter(this.#marks, configuration, runs);
     if (!isDeepStrictEqual(marks, this.#marks)) {
+      const isRemoval = Object.keys(this.#marks).some((id) => !(id in marks));
       this.#marks = marks;
       this.#compared = undefined;
-      await this.#publish(true);
+      await this.#publish(!isRemoval);
     }
     if (!this.#isReadOnly && this.#saved !== this.#marks) await this.#save(this.#marks);
   }

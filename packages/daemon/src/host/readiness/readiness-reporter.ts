@@ -5,7 +5,7 @@ import { nodeState, transientAttributes } from '@systole/crm';
 import { isCommandAgent, isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
 import { defined, epoch } from '@systole/kernel';
 import type { Logger } from '@systole/linux/system/log';
-import { DataWatch } from '@systole/machine/survey/data-watch';
+import { DataWatch, type ObservedRun } from '@systole/machine/survey/data-watch';
 import type { SocketFinder } from '@systole/machine/survey/socket-finder';
 import { type ConfiguredService, configuredServices } from '@systole/machine/units/configured-services';
 import type { AgentPlaces } from '@systole/ra';
@@ -15,6 +15,7 @@ import { formatReadiness, type Readiness, readinessAttribute } from '@systole/st
 import type { StatusSources } from '@systole/status/status-sources';
 import type { Backend } from '../../http/request/backend.ts';
 import { BundleWatch } from './bundles.ts';
+import { recordDataNodes } from './data-node-recorder.ts';
 import { FenceHostWatch } from './fence-hosts.ts';
 import { LaunchFileWatch } from './launch-files.ts';
 import { PortWatch } from './listening-ports.ts';
@@ -62,6 +63,7 @@ export class ReadinessReporter {
   readonly #data: DataWatch;
   #timer: NodeJS.Timeout | undefined;
   #isChecking = false;
+  #isRecording = false;
   #isStopped = false;
   /** Something has changed since the latest check began. */
   #isOutdated = false;
@@ -160,6 +162,7 @@ export class ReadinessReporter {
     this.#askFenceDevices();
     const runs = this.#data.check(configuration, this.#services, history);
     await this.#parts.localData.record(configuration, runs);
+    this.#recordDataNodes(runs);
     const { units, own, hazards } = await this.#parts.units.inspect();
     const { missing: removed, releaseLinks } = await this.#launchFiles.check(this.#services, units, at);
     return {
@@ -179,6 +182,18 @@ export class ReadinessReporter {
       ...defined({ deviceProblem: this.#parts.deviceProblem() }),
       ...(units.get(daemonUnit)?.fileState === 'disabled' ? { isDisabledAtBoot: true } : {}),
     };
+  }
+
+  /** A change of the configuration waits for the disks, and must not delay the other checks. */
+  #recordDataNodes(runs: readonly ObservedRun[]): void {
+    if (this.#isRecording) return;
+    this.#isRecording = true;
+    const { sources, request, log } = this.#parts;
+    void recordDataNodes({ node: sources.node, request, log }, runs)
+      .catch((err: unknown) =>
+        log.warn({ event: 'readiness.failed', err }, 'cannot record which node has the data of a service'),
+      )
+      .finally(() => (this.#isRecording = false));
   }
 
   /** A device may take many seconds, so its answer is published by a check of its own. */

@@ -1,0 +1,71 @@
+/**
+ * Decides which `data-node` attributes one node writes. A service is bound to the node that runs it as soon as its data is known to
+ * be local, because that node cannot report anything once it has failed.
+ */
+import { type Cib, type Configuration, resourcesWithin, servicesOfConfiguration } from '@systole/cib';
+import { localDataIn } from '@systole/diagnostics/findings/local-data';
+import type { Draft } from '@systole/language/draft/draft';
+import { assign, edited } from './draft-edits.ts';
+import { metaOf } from './settings.ts';
+import { type ObservedData, storageOf } from '../state/service-data.ts';
+
+export interface NodeKnowledge {
+  readonly self: string;
+  /** What this node has found during the latest run of each primitive. */
+  readonly observed: readonly ObservedData[];
+  /** The nodes on which a primitive is active. */
+  readonly hostsOf: (primitive: string) => readonly string[];
+}
+
+export interface DataNodeChange {
+  readonly service: string;
+  /** Undefined if the service is no longer bound to a node. */
+  readonly node: string | undefined;
+}
+
+export function dataNodeChanges(cib: Cib, { self, observed, hostsOf }: NodeKnowledge): readonly DataNodeChange[] {
+  const { configuration, status } = cib;
+  // Such a procedure may have to restore the attribute as it has found it.
+  if (status.procedure?.kind.startsWith('service-') === true) return [];
+  const holders = localDataIn(cib);
+  const areAllOnline = configuration.nodes.every(
+    ({ name, type = 'member' }) =>
+      type !== 'member' || status.nodes.some((one) => (one.name ?? one.id) === name && one.inCluster === 'true'),
+  );
+  const tops = new Map(configuration.resources.map((one) => [one.id, one]));
+  return servicesOfConfiguration(configuration).flatMap(({ name: service, servers }): readonly DataNodeChange[] => {
+    const top = tops.get(service);
+    if (top?.kind !== 'primitive' && top?.kind !== 'group') return [];
+    const [recorded] = resourcesWithin(top).flatMap((one) => metaOf(one, 'data-node') || []);
+    const hosts = servers.flatMap(hostsOf);
+    const isHere = hosts.length > 0 && hosts.every((host) => host === self);
+    const own = isHere ? observed.filter(({ resource }) => servers.includes(resource)) : [];
+    const { storage, isInferred = false } = storageOf(configuration, service, own) ?? {};
+    if (recorded !== undefined) {
+      // Finding nothing proves nothing, because a service may open its files only briefly.
+      const hasMoved =
+        (storage === 'shared' || storage === 'replicated') &&
+        own.every(({ directories = [] }) => directories.every((one) => one.storage !== 'local'));
+      const allowsDuplicates = storage === undefined && metaOf(top, 'data-storage') !== 'local';
+      const isReleased = allowsDuplicates || (isInferred ? hasMoved : storage !== undefined && storage !== 'local');
+      return isReleased ? [{ service, node: undefined }] : [];
+    }
+    if (isHere) return storage === 'local' ? [{ service, node: self }] : [];
+    // A stopped service cannot be inspected. An offline node may have newer data.
+    const marked = new Set(servers.flatMap((id) => holders.get(id) ?? []));
+    const isOnlyHolder = hosts.length === 0 && areAllOnline && marked.size === 1 && marked.has(self);
+    return isOnlyHolder && storage === 'unknown' ? [{ service, node: self }] : [];
+  });
+}
+
+/** Only the top-level resource has the attribute, so that its addresses stay with it. */
+export function assignDataNode(draft: Draft, ids: readonly string[], { service, node }: DataNodeChange): void {
+  for (const id of ids) assign(draft, id, 'meta', 'data-node', id === service ? node : undefined);
+}
+
+export function withDataNodes(configuration: Configuration, changes: readonly DataNodeChange[]): Configuration {
+  const ids = new Map(servicesOfConfiguration(configuration).map((one) => [one.name, one.ids]));
+  return edited(configuration, (draft) => {
+    for (const change of changes) assignDataNode(draft, ids.get(change.service) ?? [], change);
+  });
+}

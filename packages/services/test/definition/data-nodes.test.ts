@@ -1,0 +1,71 @@
+/** A node binds a service to itself once the data is known to be local, and releases it only on evidence. */
+import { admitChange } from '@systole/admission/admit-change';
+import { type Cib, dataNodeOf } from '@systole/cib';
+import { withAttributeUpdate } from '@systole/language/edits/operation';
+import { expect, test } from 'vitest';
+import { cluster } from '../../../status/test/resilience-support.ts';
+import { dataNodeChanges, withDataNodes } from '../../src/definition/data-nodes.ts';
+import type { DataDirectory } from '../../src/state/service-data.ts';
+
+const site = (meta = '', ...more: readonly string[]): Cib =>
+  cluster(['primitive server systemd:wiki', `group wiki server${meta && ` meta ${meta}`}`, ...more]);
+const local: DataDirectory = { path: '/var/lib/wiki', storage: 'local', isInUse: false };
+const shared: DataDirectory = { path: '/mnt/nfs', storage: 'shared', isInUse: true };
+
+/** The data node after n1 has looked. */
+function recorded(cib: Cib, directories: readonly DataDirectory[], hosts = ['n1']): string | undefined {
+  const observed = [{ resource: 'server', directories }];
+  const changes = dataNodeChanges(cib, { self: 'n1', observed, hostsOf: () => hosts });
+  const configuration = withDataNodes(cib.configuration, changes);
+  expect(dataNodeChanges({ ...cib, configuration }, { self: 'n1', observed, hostsOf: () => hosts })).toEqual([]);
+  return dataNodeOf(configuration, 'wiki');
+}
+
+test.for<readonly [string, readonly DataDirectory[], readonly string[], string | undefined]>([
+  ['', [local], ['n1'], 'n1'],
+  ['', [], ['n1'], undefined],
+  ['', [local], ['n2'], undefined],
+  ['', [local], ['n1', 'n2'], undefined],
+  ['', [local, shared], ['n1'], undefined],
+  ['data-storage=local', [], ['n1'], 'n1'],
+  ['data-storage=local', [], [], undefined],
+  ['data-storage=none', [local], ['n1'], undefined],
+  ['allow-duplicates=true', [local], ['n1'], undefined],
+  ['data-node=n1', [], ['n1'], 'n1'],
+  ['data-node=n1', [local, shared], ['n1'], 'n1'],
+  ['data-node=n1', [shared], ['n1'], undefined],
+  ['data-node=n1 data-storage=local', [shared], ['n1'], 'n1'],
+  ['data-node=n1 allow-duplicates=true', [local], ['n1'], undefined],
+  ['data-node=n2', [local], ['n1'], 'n2'],
+  ['data-node=n2', [shared], [], 'n2'],
+])('meta "%s", with %j found and running on %j: %s', ([meta, directories, hosts, expected]) => {
+  expect(recorded(site(meta), directories, [...hosts])).toBe(expected);
+});
+
+test('a file system that is configured later releases the service', () => {
+  const disk = 'primitive disk ocf:heartbeat:Filesystem params device=/dev/sdb directory=/var/lib/wiki fstype=ext4';
+  expect(recorded(site('data-node=n2', disk, 'order o Mandatory: disk wiki'), [], [])).toBeUndefined();
+});
+
+test('a stopped service is bound to the only node that has reported data, if no other can have any', () => {
+  const marked = (cib: Cib, node: string): Cib =>
+    withAttributeUpdate(cib, { node, values: { '#local-data-server': '1000' } });
+  const cib = marked(site(), 'n1');
+  expect(recorded(cib, [], [])).toBe('n1');
+  expect(recorded(marked(site(), 'n2'), [], [])).toBeUndefined();
+  expect(recorded(marked(cib, 'n2'), [], [])).toBeUndefined();
+  const nodes = cib.status.nodes.filter(({ name }) => name !== 'n3');
+  expect(recorded({ ...cib, status: { ...cib.status, nodes } }, [], [])).toBeUndefined();
+});
+
+test.for([
+  [site(), true],
+  [cluster(['primitive server systemd:wiki', 'group renamed server']), true],
+  [site('data-node=n2'), false],
+  [site('data-storage=shared'), false],
+  [cluster(['primitive server systemd:wiki', 'clone wiki server']), false],
+] as const)('a change must not merely leave the node out (%#)', ([{ configuration }, isRefused]) => {
+  const before = site('data-node=n1');
+  const { errors } = admitChange(before, { ...before, configuration }, { now: 0 });
+  expect(errors.some(({ text }) => text.includes('has its data on n1'))).toBe(isRefused);
+});
