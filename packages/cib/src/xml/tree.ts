@@ -1,6 +1,5 @@
 /**
- * Parses XML into a small tree of elements with their attributes, comments and line numbers. `plain.ts` handles plain
- * documents; everything else goes to the full parser, which is the only source of error messages.
+ * Parses XML into a small tree of elements with their attributes, comments and line numbers.
  *
  * The parser is strict and does not expand custom entities, so an entity bomb is an error rather than a gigabyte of
  * memory. Size and depth are limited here, because all later code walks the tree recursively.
@@ -8,7 +7,6 @@
 import { fail, ok, type Result } from '@systole/kernel';
 import { parseXml, XmlComment, XmlElement, XmlError, XmlText } from '@rgrove/parse-xml';
 import { type Element, Lines, MAX_XML_DEPTH } from './element.ts';
-import { parsePlain } from './plain.ts';
 
 /**
  * Maximum document size. A CIB with 10,000 resources on 32 nodes and its full status has about 60 million characters.
@@ -29,11 +27,6 @@ export function parseTree(text: string): Result<Element, XmlProblem> {
     return fail({ message: `the document has ${text.length} characters; the limit is ${limit}` });
   }
   if (text.trim() === '') return fail({ message: 'the document is empty' });
-  const plain = parsePlain(text);
-  return plain === undefined ? parseFully(text) : ok(plain);
-}
-
-export function parseFully(text: string): Result<Element, XmlProblem> {
   try {
     const root = parseXml(text, { preserveComments: true, includeOffsets: true }).root;
     if (root === null) return fail({ message: 'the document has no root element' });
