@@ -4,7 +4,7 @@
  */
 import type { Epoch } from './brand.ts';
 
-const days = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday'];
+const days = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday'];
 const months = [
   'January',
   'February',
@@ -20,139 +20,85 @@ const months = [
   'December',
 ];
 
-const dayMs = 86_400_000;
 const fractionDigitsMax = 6;
 
 /** A conversion specifier. The flag changes padding or case; the width applies only to `%N`. */
 const specifier = /%([-_0^]?)(\d*)([a-zA-Z%])/g;
 
-export function formatDate(format: string, at: Epoch, timeZone: string): string {
-  const local = localTime(at, timeZone);
-  return format.replaceAll(specifier, (text, flag: string, width: string, name: string) => {
-    if (name === 'N') {
-      const digits = Math.min(Number(width || fractionDigitsMax) || fractionDigitsMax, fractionDigitsMax);
-      return pad(local.getUTCMilliseconds(), 3).padEnd(fractionDigitsMax, '0').slice(0, digits);
-    }
+type Time = Temporal.ZonedDateTime;
+
+export const formatDate = (format: string, at: Epoch, timeZone: string): string =>
+  expand(format, Temporal.Instant.fromEpochMilliseconds(Math.floor(at)).toZonedDateTimeISO(timeZone));
+
+const expand = (format: string, time: Time): string =>
+  format.replaceAll(specifier, (text, flag: string, width: string, name: string) => {
+    if (name === 'N') return `${pad(time.millisecond, 3)}000`.slice(0, Number(width) || fractionDigitsMax);
     const field = fields[name];
     if (field === undefined) return text;
-    const value = field(local, at, timeZone);
+    const value = typeof field === 'string' ? expand(field, time) : field(time);
     if (flag === '^') return value.toUpperCase();
     if (flag === '-') return value.replace(/^[0 ]+(?=\d)/, '');
     return flag === '_' ? value.replace(/^0+(?=\d)/, (zeros) => ' '.repeat(zeros.length)) : value;
   });
-}
 
-/** Formatters cached by time zone. Creating one costs more than all other work here, and a node uses a single zone. */
-const clocks = new Map<string, Intl.DateTimeFormat>();
+const pad = (value = 0, width = 2): string => String(value).padStart(width, '0');
 
-function clockIn(timeZone: string): Intl.DateTimeFormat {
-  const known = clocks.get(timeZone);
-  if (known !== undefined) return known;
-  const clock = new Intl.DateTimeFormat('en-US', {
-    timeZone,
-    hourCycle: 'h23',
-    year: 'numeric',
-    month: 'numeric',
-    day: 'numeric',
-    hour: 'numeric',
-    minute: 'numeric',
-    second: 'numeric',
-  });
-  clocks.set(timeZone, clock);
-  return clock;
-}
-
-/** Returns a date whose UTC fields hold the local time in `timeZone`. */
-function localTime(at: Epoch, timeZone: string): Date {
-  const parts = clockIn(timeZone).formatToParts(at);
-  const [year = 0, month = 1, day, hour, minute, second] = ['year', 'month', 'day', 'hour', 'minute', 'second'].map(
-    (type) => Number(parts.find((part) => part.type === type)?.value ?? 0),
-  );
-  return new Date(Date.UTC(year, month - 1, day, hour, minute, second, at % 1000));
-}
-
-const pad = (value: number, width = 2, fill = '0'): string => String(value).padStart(width, fill);
-const dayOfYear = (date: Date): number =>
-  Math.floor((date.getTime() - Date.UTC(date.getUTCFullYear(), 0, 1)) / dayMs) + 1;
 /** The week of the year, for weeks that start on weekday `first`. Days before the first such weekday are in week 0. */
-const weekFrom = (date: Date, first: number): number =>
-  Math.floor((dayOfYear(date) - 1 + 7 - ((date.getUTCDay() - first + 7) % 7)) / 7);
-
-/** The Thursday of the date's week, which determines its ISO 8601 year and week number. */
-const thursday = (date: Date): Date => new Date(date.getTime() + (3 - ((date.getUTCDay() + 6) % 7)) * dayMs);
-
-const hour12 = (date: Date): number => date.getUTCHours() % 12 || 12;
-const year2 = (year: number): string => pad(year % 100);
-
-function offset(date: Date, at: Epoch): string {
-  const minutes = Math.round((date.getTime() - at) / 60_000);
-  const size = Math.abs(minutes);
-  return `${minutes < 0 ? '-' : '+'}${pad(Math.floor(size / 60))}${pad(size % 60)}`;
-}
+const weekFrom = ({ dayOfYear, dayOfWeek }: Time, first: number): string =>
+  pad(Math.floor((dayOfYear + 6 - ((dayOfWeek - first + 7) % 7)) / 7));
 
 /** The zone's abbreviation, such as `CET`, if an English locale has one. */
-function zoneName(at: Epoch, timeZone: string): string {
+function zoneName({ epochMilliseconds, timeZoneId: timeZone }: Time): string {
   const names = ['en-US', 'en-GB', 'en-IN', 'en-AU'].map(
     (locale) =>
       new Intl.DateTimeFormat(locale, { timeZone, timeZoneName: 'short' })
-        .formatToParts(at)
+        .formatToParts(epochMilliseconds)
         .find(({ type }) => type === 'timeZoneName')?.value ?? '',
   );
   return names.find((name) => /^[A-Z]+$/.test(name)) ?? names[0] ?? '';
 }
 
-type Field = (date: Date, at: Epoch, timeZone: string) => string;
-
-const time: Field = (date) =>
-  [date.getUTCHours(), date.getUTCMinutes(), date.getUTCSeconds()].map((n) => pad(n)).join(':');
-const shortDay: Field = (date) => (days[date.getUTCDay()] ?? '').slice(0, 3);
-const shortMonth: Field = (date) => (months[date.getUTCMonth()] ?? '').slice(0, 3);
-const usDate: Field = (date) =>
-  `${pad(date.getUTCMonth() + 1)}/${pad(date.getUTCDate())}/${year2(date.getUTCFullYear())}`;
-const half: Field = (date) => (date.getUTCHours() < 12 ? 'AM' : 'PM');
-
-const fields: Readonly<Record<string, Field>> = {
-  a: shortDay,
-  A: (date) => days[date.getUTCDay()] ?? '',
-  b: shortMonth,
-  B: (date) => months[date.getUTCMonth()] ?? '',
-  c: (date, at, zone) =>
-    `${shortDay(date, at, zone)} ${shortMonth(date, at, zone)} ${pad(date.getUTCDate(), 2, ' ')} ${time(date, at, zone)} ${date.getUTCFullYear()}`,
-  C: (date) => pad(Math.floor(date.getUTCFullYear() / 100)),
-  d: (date) => pad(date.getUTCDate()),
-  D: usDate,
-  e: (date) => pad(date.getUTCDate(), 2, ' '),
-  F: (date) => date.toISOString().slice(0, 10),
-  g: (date) => year2(thursday(date).getUTCFullYear()),
-  G: (date) => String(thursday(date).getUTCFullYear()),
-  h: shortMonth,
-  H: (date) => pad(date.getUTCHours()),
-  I: (date) => pad(hour12(date)),
-  j: (date) => pad(dayOfYear(date), 3),
-  k: (date) => pad(date.getUTCHours(), 2, ' '),
-  l: (date) => pad(hour12(date), 2, ' '),
-  m: (date) => pad(date.getUTCMonth() + 1),
-  M: (date) => pad(date.getUTCMinutes()),
-  n: () => '\n',
-  p: half,
-  P: (date, at, zone) => half(date, at, zone).toLowerCase(),
-  r: (date, at, zone) =>
-    `${pad(hour12(date))}:${pad(date.getUTCMinutes())}:${pad(date.getUTCSeconds())} ${half(date, at, zone)}`,
-  R: (date) => `${pad(date.getUTCHours())}:${pad(date.getUTCMinutes())}`,
-  s: (_date, at) => String(Math.floor(at / 1000)),
-  S: (date) => pad(date.getUTCSeconds()),
-  t: () => '\t',
-  T: time,
-  u: (date) => String(date.getUTCDay() || 7),
-  U: (date) => pad(weekFrom(date, 0)),
-  V: (date) => pad(Math.ceil(dayOfYear(thursday(date)) / 7)),
-  w: (date) => String(date.getUTCDay()),
-  W: (date) => pad(weekFrom(date, 1)),
-  x: usDate,
-  X: time,
-  y: (date) => year2(date.getUTCFullYear()),
-  Y: (date) => String(date.getUTCFullYear()),
-  z: offset,
-  Z: (_date, at, zone) => zoneName(at, zone),
+/** A string is another format that the specifier stands for. */
+const fields: Readonly<Record<string, string | ((time: Time) => string)>> = {
+  a: (time) => expand('%A', time).slice(0, 3),
+  A: ({ dayOfWeek }) => days[dayOfWeek - 1] ?? '',
+  b: (time) => expand('%B', time).slice(0, 3),
+  B: ({ month }) => months[month - 1] ?? '',
+  c: '%a %b %e %T %Y',
+  C: ({ year }) => pad(Math.floor(year / 100)),
+  d: ({ day }) => pad(day),
+  D: '%m/%d/%y',
+  e: '%_d',
+  F: '%Y-%m-%d',
+  g: (time) => expand('%G', time).slice(-2),
+  G: ({ yearOfWeek }) => pad(yearOfWeek),
+  h: '%b',
+  H: ({ hour }) => pad(hour),
+  I: ({ hour }) => pad(hour % 12 || 12),
+  j: ({ dayOfYear }) => pad(dayOfYear, 3),
+  k: '%_H',
+  l: '%_I',
+  m: ({ month }) => pad(month),
+  M: ({ minute }) => pad(minute),
+  n: '\n',
+  p: ({ hour }) => (hour < 12 ? 'AM' : 'PM'),
+  P: ({ hour }) => (hour < 12 ? 'am' : 'pm'),
+  r: '%I:%M:%S %p',
+  R: '%H:%M',
+  s: ({ epochMilliseconds }) => String(Math.floor(epochMilliseconds / 1000)),
+  S: ({ second }) => pad(second),
+  t: '\t',
+  T: '%H:%M:%S',
+  u: ({ dayOfWeek }) => String(dayOfWeek),
+  U: (time) => weekFrom(time, 0),
+  V: ({ weekOfYear }) => pad(weekOfYear),
+  w: ({ dayOfWeek }) => String(dayOfWeek % 7),
+  W: (time) => weekFrom(time, 1),
+  x: '%D',
+  X: '%T',
+  y: ({ year }) => pad(year % 100),
+  Y: ({ year }) => String(year),
+  z: ({ offset }) => offset.replace(':', '').slice(0, 5),
+  Z: zoneName,
   '%': () => '%',
 };
