@@ -9,25 +9,23 @@ describe('a file', () => {
   test.each([
     ['UTF-8', Buffer.from(text)],
     ['UTF-8 with a byte-order mark', Buffer.from(`\ufeff${text}`)],
-    ['UTF-16', Buffer.from(text, 'utf16le')],
-    ['UTF-16 with a mark', Buffer.from(`\ufeff${text}`, 'utf16le')],
-    ['UTF-16, the other way round', swapped(Buffer.from(`\ufeff${text}`, 'utf16le'))],
     ['CRLF line endings', Buffer.from(text.replaceAll('\n', '\r\n'))],
     ['CR line endings', Buffer.from(text.replaceAll('\n', '\r'))],
   ])('is decoded correctly: %s', (_, bytes) => {
     expect(decodeText(bytes, 'f')).toBe(text);
   });
 
-  test('is decoded with its declared XML encoding, if supported', () => {
-    const xml = (encoding: string): string =>
-      `<?xml version="1.0" encoding="${encoding}"?>\n<cib description="Zürich"/>\n`;
-    expect(decodeText(Buffer.from(xml('windows-1252'), 'latin1'), 'f')).toBe(xml('windows-1252'));
-    expect(decodeText(Buffer.from(xml('UTF-16')), 'f')).toBe(xml('UTF-16'));
-    expect(() => decodeText(Buffer.from(xml('klingon')), 'f.xml')).toThrow('f.xml: unsupported encoding "klingon"');
+  test('may contain the replacement character, as the saved output of an agent does', () => {
+    expect(decodeText(Buffer.from('a\ufffd'), 'f')).toBe('a\ufffd');
   });
 
-  test('in another encoding is rejected, with the line number', () => {
-    expect(() => decodeText(Buffer.from(text, 'latin1'), 'old.crm')).toThrow('old.crm:2: invalid UTF-8');
+  test.each([
+    ['ISO-8859-1', Buffer.from(text, 'latin1'), 2],
+    ['UTF-16', Buffer.from('primitive vip IPaddr2', 'utf16le'), 1],
+    ['UTF-16 with a byte-order mark', Buffer.from(`\ufeff${text}`, 'utf16le'), 1],
+    ['big-endian UTF-16', swapped(Buffer.from(text, 'utf16le')), 1],
+  ])('is rejected with the line number: %s', (_, bytes, line) => {
+    expect(() => decodeText(bytes, 'old.crm')).toThrow(`old.crm:${line}: the text is not UTF-8`);
   });
 });
 

@@ -1,10 +1,10 @@
 /** `systole import`: reads the files, and prints the configuration and the report. It needs no daemon. */
-import { isUtf8 } from 'node:buffer';
 import { existsSync, globSync, readFileSync, statSync } from 'node:fs';
 import { lint } from '@systole/admission/lint/lint';
 import { emptyCib } from '@systole/cib';
 import { printable, SystoleError } from '@systole/kernel';
 import { Session } from '@systole/language/session';
+import { decodeText } from '@systole/language/text/decode';
 import { importKeepalived } from '@systole/takeover/import/keepalived/import-keepalived';
 import type { Files } from '@systole/takeover/import/keepalived/preprocess';
 import { importLdirectord, type Names } from '@systole/takeover/import/ldirectord/import-ldirectord';
@@ -13,7 +13,6 @@ import { host } from '../editing/editing-session.ts';
 import type { Context } from '../shell/context.ts';
 import { UsageError } from '../shell/failure.ts';
 
-/** Bytes that are not UTF-8, as in the comments of old files, are read as Latin-1. */
 function read(path: string): string {
   let bytes: Buffer;
   try {
@@ -23,7 +22,7 @@ function read(path: string): string {
     const kind = code === 'ENOENT' ? 'notFound' : code === 'EACCES' ? 'permission' : 'invalid';
     throw new SystoleError(kind, `cannot read ${path}: ${message}`, { cause: error });
   }
-  return bytes.toString(isUtf8(bytes) ? 'utf8' : 'latin1');
+  return decodeText(bytes, path);
 }
 
 const localFiles: Files = {

@@ -17,8 +17,8 @@ const bytesMax = 256 * 1024 * 1024;
  */
 export function readPacked(path: string): string {
   const bytes = readBytes(path);
-  if (bytes[0] === 0x1f && bytes[1] === 0x8b) return gunzipped(bytes, path);
-  if (bytes.subarray(0, 3).toString('latin1') === 'BZh') return bunzipped(bytes, path);
+  if (bytes[0] === 0x1f && bytes[1] === 0x8b) return decodeText(gunzipped(bytes, path), path);
+  if (bytes.subarray(0, 3).toString('latin1') === 'BZh') return decodeText(bunzipped(bytes, path), path);
   return decodeText(bytes, path);
 }
 
@@ -28,15 +28,13 @@ export function readBytes(path: string): Buffer {
   );
 }
 
-function gunzipped(bytes: Buffer, path: string): string {
-  return withErrorContext('invalid', `${path} is corrupt`, () =>
-    gunzipSync(bytes, { maxOutputLength: bytesMax }).toString('utf8'),
-  );
+function gunzipped(bytes: Buffer, path: string): Buffer {
+  return withErrorContext('invalid', `${path} is corrupt`, () => gunzipSync(bytes, { maxOutputLength: bytesMax }));
 }
 
-function bunzipped(bytes: Buffer, path: string): string {
+function bunzipped(bytes: Buffer, path: string): Buffer {
   const { status, stdout, stderr, error } = spawnSync('bzip2', ['-dc'], { input: bytes, maxBuffer: bytesMax });
-  if (status === 0) return stdout.toString('utf8');
+  if (status === 0) return stdout;
   throw new SystoleError('invalid', `cannot decompress ${path} with bzip2: ${error?.message ?? stderr.toString()}`);
 }
 

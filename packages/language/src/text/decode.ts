@@ -1,47 +1,25 @@
-/**
- * Decodes a text file: UTF-8 or UTF-16, with or without a byte order mark, with LF, CRLF or CR line endings. XML may
- * also use the encoding that it declares. Invalid bytes are rejected with their line number, because guessing an
- * encoding could silently change names.
- */
+/** Decodes a text file. It must be UTF-8, because guessing another encoding could silently change names. */
 import { LanguageProblem } from './problem.ts';
 
 /**
+ * Drops a byte order mark, and converts CRLF and CR line endings.
+ *
  * @param name The file name, for error messages.
  * @throws LanguageProblem
  */
 export function decodeText(bytes: Uint8Array, name: string): string {
-  const encoding = encodingOf(bytes);
+  // Zero bytes are valid in UTF-8, but occur only in UTF-16 and in binary files.
+  if (bytes.includes(0)) throw notUtf8(bytes, name);
   try {
-    return decoderOf(encoding, name).decode(bytes).replace(/\r\n?/g, '\n');
+    return new TextDecoder('utf-8', { fatal: true }).decode(bytes).replaceAll(/\r\n?/gu, '\n');
   } catch (error) {
-    if (!(error instanceof TypeError)) throw error;
-    const before = new TextDecoder(encoding).decode(bytes).split('\ufffd', 1)[0] ?? '';
-    const line = before.split(/\r\n?|\n/).length;
-    throw new LanguageProblem(`${name}:${line}: invalid ${encoding.toUpperCase()}`, {
-      hint: 'Save the file as UTF-8, or convert it: iconv -f ISO-8859-1 -t UTF-8 FILE',
-    });
+    throw error instanceof TypeError ? notUtf8(bytes, name) : error;
   }
 }
 
-function decoderOf(encoding: string, name: string): InstanceType<typeof TextDecoder> {
-  try {
-    return new TextDecoder(encoding, { fatal: true });
-  } catch (error) {
-    if (!(error instanceof RangeError)) throw error;
-    throw new LanguageProblem(`${name}: unsupported encoding "${encoding}"`, { hint: 'Save it as UTF-8.' });
-  }
-}
-
-/** An XML declaration must be at the start of the file, so only this many bytes are examined. */
-const DECLARATION_BYTES = 200;
-
-/** Without a byte order mark, UTF-16 is recognized by a zero byte, because the text starts with an ASCII character. */
-function encodingOf(bytes: Uint8Array): string {
-  const [first, second] = bytes;
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be';
-  const begin = new TextDecoder('latin1').decode(bytes.subarray(0, DECLARATION_BYTES));
-  const declared = /^<\?xml[^>]*\sencoding=["']([^"']+)["']/.exec(begin)?.[1]?.toLowerCase();
-  // A file that was converted from UTF-16 often keeps its old declaration.
-  return declared === undefined || declared.startsWith('utf-16') ? 'utf-8' : declared;
+function notUtf8(bytes: Uint8Array, name: string): LanguageProblem {
+  const [valid = ''] = new TextDecoder().decode(bytes).replace('\0', '\ufffd').split('\ufffd', 1);
+  return new LanguageProblem(`${name}:${valid.split(/\r\n?|\n/u).length}: the text is not UTF-8`, {
+    hint: 'Save the file as UTF-8, or convert it from UTF-16, ISO-8859-1 or another encoding: iconv -f ENCODING -t UTF-8 FILE',
+  });
 }
