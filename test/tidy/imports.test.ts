@@ -147,6 +147,18 @@ describe('the source', () => {
     expect(wrong).toEqual([]);
   });
 
+  test('runs programs through `run-file.ts`, unless their output is not text, or the package is below `machine`', () => {
+    const direct = sources.filter(
+      (file) =>
+        /^import \{[^}]*\b(?:exec|execFile|\w+Sync)\b[^}]*\} from 'node:child_process'/mu.test(read(file)) &&
+        !/^packages\/(?:linux|ra)\//u.test(file),
+    );
+    expect(direct.toSorted()).toEqual([
+      'packages/cli/src/shell/compressed-file.ts',
+      'packages/machine/src/system/run-file.ts',
+    ]);
+  });
+
   test('declares its dependencies', () => {
     const wrong = imports.filter(({ package: owner, target }) => {
       if (target.startsWith('.') || target.startsWith('node:')) return false;

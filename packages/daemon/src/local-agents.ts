@@ -1,11 +1,11 @@
 /** Runs the agents of this machine in the caller's process, for `crm_resource --validate`, `--force-start` and similar commands. */
-import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import process from 'node:process';
 import type { LocalAgents, ManualOperation } from '@systole/compat/call/local-agents';
 import { ignoringCodes, type ProcessEnded } from '@systole/kernel';
+import { type Ran, runFileSync } from '@systole/machine/system/run-file';
 import {
   agentCommand,
   type AgentPlaces,
@@ -24,7 +24,7 @@ function configuredDirectories(): readonly string[] {
   return (settings?.agents ?? []).map((path) => resolve(dirname(file), path));
 }
 
-function outcomeOf({ error, signal, status }: SpawnSyncReturns<unknown>): ProcessEnded['outcome'] {
+function outcomeOf({ error, signal, status }: Ran): ProcessEnded['outcome'] {
   const code = error !== undefined && 'code' in error ? String(error.code) : '';
   if (code === 'ETIMEDOUT') return { type: 'timedOut' };
   // An agent need not read its standard input.
@@ -42,7 +42,7 @@ function run(places: AgentPlaces, { environment, ...operation }: ManualOperation
   const paths = ['stdout', 'stderr'].map((name) => join(directory, name));
   const descriptors = paths.map((path) => openSync(path, 'a'));
   try {
-    const result = spawnSync(program, argv, {
+    const result = runFileSync(program, argv, {
       env: { ...command.environment, ...environment },
       input: command.stdin,
       stdio: ['pipe', ...descriptors],
@@ -74,9 +74,7 @@ export function localAgents(packages: string): LocalAgents {
     // The helper script answers the plain form of these itself, because pcs asks for hundreds of agents in a row.
     query(option, value) {
       const argument = value === undefined ? option : `${option}=${value}`;
-      const { status, stdout, stderr } = spawnSync(join(standard.helpers, 'crm_resource'), [argument], {
-        encoding: 'utf8',
-      });
+      const { status, stdout, stderr } = runFileSync(join(standard.helpers, 'crm_resource'), [argument]);
       return { code: status ?? 1, out: lines(stdout), errors: lines(stderr) };
     },
     run(operation) {

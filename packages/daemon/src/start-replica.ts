@@ -2,7 +2,6 @@
  * `start-replica RUNTIMES SOCKETS NODE AGENT start`: starts a bundle replica's container with an executor in it. The
  * daemon runs this instead of the container agent, with the agent's environment. It uses OCF exit codes.
  */
-import { spawnSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
@@ -10,6 +9,7 @@ import { sharedDirectory } from './host/replica/layout.ts';
 import { runOptions } from './host/replica/run-options.ts';
 import { provideRuntime } from './host/replica/runtime.ts';
 import { errorText } from '@systole/linux/system/error-text';
+import { runFileSync } from '@systole/machine/system/run-file';
 
 const [runtimes = '', sockets = '', node = '', agent = '', ...rest] = process.argv.slice(2);
 const {
@@ -31,7 +31,7 @@ function start(): number {
   mkdirSync(shared, { recursive: true });
   const runtime = provideRuntime(runtimes, join(import.meta.dirname, '..', '..'));
   const env = { ...process.env, OCF_RESKEY_run_opts: runOptions(planned, node, shared, runtime) };
-  const { status, error } = spawnSync(agent, rest, { env, stdio: 'inherit' });
+  const { status, error } = runFileSync(agent, rest, { env, stdio: 'inherit' });
   if (error !== undefined) throw error;
   if (status === failed) explain();
   return status ?? failed;
@@ -41,11 +41,11 @@ function start(): number {
  * Reports why the container exited. The agent gives no details, and the stop that follows removes the container's log.
  */
 function explain(): void {
-  const log = spawnSync(engine, ['logs', '--tail=1', container], { encoding: 'utf8' });
+  const log = runFileSync(engine, ['logs', '--tail=1', container]);
   if (log.status !== 0) return; // no container was created, and the agent has reported why
   const trial = ['run', '--rm', '--pull=never', '--network=none', '--entrypoint=/bin/sh', image, '-c', '/bin/true'];
   const last = `${log.stdout} ${log.stderr}`.trim();
-  if (spawnSync(engine, trial).status === noSuchCommand)
+  if (runFileSync(engine, trial).status === noSuchCommand)
     printExitReason(`the image ${image} cannot run the executor: it needs /bin/sh and /bin/true`);
   else if (last !== '') printExitReason(`the container has exited: ${last}`);
 }

@@ -2,7 +2,6 @@
  * `systole sbd`: configures this node's watchdog and the shared disks used for fencing. Disk I/O is done by one of the
  * daemon's programs, with one process per disk, so that a hung disk does not delay the others.
  */
-import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
@@ -10,6 +9,7 @@ import { isAbsolute } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { SelfFencingReport } from '@systole/api';
 import { ignoreCodes, isJson, SystoleError, withErrorContext } from '@systole/kernel';
+import { type RunFailure, runFile } from '@systole/machine/system/run-file';
 import { type Document, parseDocument } from 'yaml';
 import { table } from '../render/table.ts';
 import { pairArgument } from '../shell/arguments.ts';
@@ -61,26 +61,17 @@ const uninitializedStatus = 3;
 /** Runs one disk command on several disks concurrently. */
 function runOnDisks(disks: readonly string[], command: object): Promise<readonly Found[]> {
   const program = diskCommandProgram();
+  const options = { timeout: ANSWER_MS, killSignal: 'SIGKILL' } as const;
   return Promise.all(
-    disks.map(
-      (disk) =>
-        new Promise<Found>((resolve) => {
-          const options = { timeout: ANSWER_MS, killSignal: 'SIGKILL', maxBuffer: 1024 * 1024 } as const;
-          execFile(
-            process.execPath,
-            ['--', program, disk, JSON.stringify(command)],
-            options,
-            (error, stdout, stderr) => {
-              if (error === null) resolve({ disk, ...(JSON.parse(stdout) as object) });
-              else
-                resolve({
-                  disk,
-                  problem: stderr.trim() === '' ? `no response within ${ANSWER_MS} ms` : stderr.trim(),
-                  ...(error.code === uninitializedStatus ? { isUninitialized: true } : {}),
-                });
-            },
-          );
+    disks.map((disk) =>
+      runFile(process.execPath, ['--', program, disk, JSON.stringify(command)], options).then(
+        ({ stdout }): Found => ({ disk, ...(JSON.parse(stdout) as object) }),
+        ({ stderr = '', code }: RunFailure): Found => ({
+          disk,
+          problem: stderr.trim() || `no response within ${ANSWER_MS} ms`,
+          ...(code === uninitializedStatus ? { isUninitialized: true } : {}),
         }),
+      ),
     ),
   );
 }

@@ -1,11 +1,11 @@
 /** The editing session. It starts with the first edit and stays in the context until it is committed or discarded. */
-import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { decodeText } from '@systole/language/text/decode';
 import { LanguageProblem } from '@systole/language/text/problem';
 import { quote } from '@systole/language/text/quote';
 import { Session, type SessionHost } from '@systole/language/session';
 import { placeOf, printedQuote, Source, type Statement } from '@systole/language/text/words';
+import { runFileSync } from '@systole/machine/system/run-file';
 import { liveCib } from '../shell/change.ts';
 import type { Context } from '../shell/context.ts';
 
@@ -20,9 +20,8 @@ export const host = (context: Context): SessionHost => ({
     }
   },
   runFilter: (program, text) => {
-    const { status, stdout, stderr, error } = spawnSync('/bin/sh', ['-c', program], {
+    const { status, stdout, stderr, error } = runFileSync('/bin/sh', ['-c', program], {
       input: text,
-      encoding: 'utf8',
       maxBuffer: 64 * 1024 * 1024,
     });
     if (error !== undefined) throw new LanguageProblem(`cannot run ${program}: ${error.message}`, { code: 'refused' });

@@ -1,7 +1,7 @@
 /** Reads the DRBD configuration of this machine. */
-import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import type { DrbdSettings } from '@systole/admission/lint/storage';
+import { runFileSync } from '@systole/machine/system/run-file';
 
 const versionFile = '/proc/drbd';
 /** Timeout for `drbdadm dump-xml`, which only reads files. */
@@ -12,6 +12,6 @@ export function drbdSettings(file: string | undefined): DrbdSettings | undefined
   if (!existsSync(versionFile)) return undefined;
   const major = Number(/^version: (\d+)/.exec(readFileSync(versionFile, 'utf8'))?.[1]);
   const words = [...(file === undefined ? [] : ['--config-file', file]), 'dump-xml'];
-  const { status, stdout } = spawnSync('drbdadm', words, { encoding: 'utf8', timeout: answerMs });
+  const { status, stdout } = runFileSync('drbdadm', words, { timeout: answerMs });
   return status === 0 ? { major, xml: stdout } : undefined;
 }

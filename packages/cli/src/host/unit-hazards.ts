@@ -1,5 +1,4 @@
 /** Asks systemd on this machine what could interfere with the cluster's services, and adds what the other nodes report. */
-import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import type { StatusReport, UnitHazard } from '@systole/api';
 import type { Cib } from '@systole/cib';
@@ -11,12 +10,13 @@ import {
   guardDirectory,
   unitHazards,
 } from '@systole/diagnostics/findings/unit-hazards';
+import { runFileSync } from '@systole/machine/system/run-file';
 import { clusterTimeZone } from './time-zone.ts';
 
 const SYSTEMCTL_TIMEOUT_MS = 10_000;
 
 export const systemctlOutput = (...args: readonly string[]): Promise<string> =>
-  Promise.resolve(spawnSync('systemctl', args, { encoding: 'utf8', timeout: SYSTEMCTL_TIMEOUT_MS }).stdout ?? '');
+  Promise.resolve(runFileSync('systemctl', args, { timeout: SYSTEMCTL_TIMEOUT_MS }).stdout);
 
 /** The daemon's own report may be a few seconds old. */
 export async function localHazards(cib: Cib, node: string): Promise<readonly UnitHazard[]> {

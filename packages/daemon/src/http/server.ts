@@ -2,13 +2,14 @@
  * Serves the API on a Unix socket. The socket's permissions control who can connect, and `request/caller-access.ts`
  * what each caller may do.
  */
-import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, unlinkSync } from 'node:fs';
+import { chmodSync, chownSync, existsSync, mkdirSync, unlinkSync } from 'node:fs';
 import { connect } from 'node:net';
 import { dirname } from 'node:path';
 import { createAdaptorServer, type ServerType } from '@hono/node-server';
 import { ignoringCodes, SystoleError } from '@systole/kernel';
 import type { App } from './request/respond.ts';
-import { clusterUserIds } from '@systole/linux/system/cluster-user';
+import { clusterUser, localUser } from '@systole/linux/system/accounts';
+import { findAccount } from '@systole/machine/system/find-account';
 
 export interface SocketOptions {
   readonly path: string;
@@ -32,17 +33,17 @@ export async function serve(app: App, { path, group }: SocketOptions): Promise<S
   });
   chmodSync(path, group === undefined ? 0o600 : 0o660);
   const own = process.getuid?.() ?? 0;
-  if (group !== undefined) chownSync(path, own, groupId(group));
+  if (group !== undefined) chownSync(path, own, await groupId(group));
   else if (own === 0) giveToClusterUser(path);
   return server;
 }
 
 /** Alert agents run as the cluster user and need the socket to query the cluster's name. */
 function giveToClusterUser(path: string): void {
-  const user = clusterUserIds();
+  const user = localUser(clusterUser);
   if (user === undefined) return;
   // In a container the user may be unmapped, or root may lack CAP_CHOWN. Alert agents then run without the name.
-  ignoringCodes(['EPERM', 'EINVAL'], () => chownSync(path, user.uid, 0));
+  ignoringCodes(['EPERM', 'EINVAL'], () => chownSync(path, user.id, 0));
 }
 
 const answers = (path: string): Promise<boolean> =>
@@ -54,11 +55,8 @@ const answers = (path: string): Promise<boolean> =>
     socket.once('error', () => resolve(false));
   });
 
-function groupId(name: string): number {
-  const entry = readFileSync('/etc/group', 'utf8')
-    .split('\n')
-    .map((one) => one.split(':'))
-    .find(([group]) => group === name);
-  if (entry === undefined) throw new SystoleError('notFound', `group ${name} does not exist (api.group)`);
-  return Number(entry[2]);
+async function groupId(name: string): Promise<number> {
+  const group = await findAccount('group', name);
+  if (group === undefined) throw new SystoleError('notFound', `group ${name} does not exist (api.group)`);
+  return group.id;
 }

@@ -3,10 +3,10 @@
  * `nobody` if that user does not exist. Neither launcher can change the user, so `setpriv` from util-linux does it.
  */
 import type { StartProcess } from '@systole/kernel';
-import { clusterUserIds, type UserIds } from '../system/cluster-user.ts';
+import { type Account, clusterUser, localUser } from '../system/accounts.ts';
 
 /** The ids of `nobody` on all Linux distributions. */
-const nobody: UserIds = { uid: 65_534, gid: 65_534 };
+const nobody = { id: 65_534, gid: 65_534 };
 const setpriv = '/usr/bin/setpriv';
 /** These programs run at a lower priority than the daemon and the services. */
 const nice = ['/usr/bin/nice', '-n', '10'];
@@ -15,11 +15,11 @@ const nice = ['/usr/bin/nice', '-n', '10'];
 export function unprivileged(
   effect: StartProcess,
   isRoot = process.getuid?.() === 0,
-  known: () => UserIds | undefined = clusterUserIds,
+  known: () => Pick<Account, 'id' | 'gid'> | undefined = () => localUser(clusterUser),
 ): StartProcess {
   if (effect.isUnprivileged !== true || !isRoot) return effect;
   const user = known();
-  const { uid, gid } = user ?? nobody;
+  const { id, gid } = user ?? nobody;
   const groups = user === undefined ? '--clear-groups' : '--init-groups';
-  return { ...effect, argv: [...nice, setpriv, `--reuid=${uid}`, `--regid=${gid}`, groups, '--', ...effect.argv] };
+  return { ...effect, argv: [...nice, setpriv, `--reuid=${id}`, `--regid=${gid}`, groups, '--', ...effect.argv] };
 }

@@ -1,7 +1,6 @@
 import type { StartProcess } from '@systole/kernel';
 import { expect, test } from 'vitest';
 import { unprivileged } from '../../src/processes/unprivileged.ts';
-import { clusterUserIds } from '../../src/system/cluster-user.ts';
 
 const program: StartProcess = {
   type: 'startProcess',
@@ -18,13 +17,7 @@ test('unprivileged programs run as the cluster user, or as nobody', () => {
   const wanted = { ...program, isUnprivileged: true } as const;
   expect(unprivileged(program, true, () => undefined)).toBe(program);
   expect(unprivileged(wanted, false, () => undefined)).toBe(wanted);
-  const known = unprivileged(wanted, true, () => ({ uid: 103, gid: 106 }));
+  const known = unprivileged(wanted, true, () => ({ id: 103, gid: 106 }));
   expect(known.argv.slice(4)).toEqual(['--reuid=103', '--regid=106', '--init-groups', '--', '/bin/alert', 'x']);
   expect(unprivileged(wanted, true, () => undefined).argv).toContain('--reuid=65534');
-});
-
-test('the cluster user is matched by its full name', () => {
-  const users = 'root:x:0:0:root:/root:/bin/sh\nhacluster2:x:7:8::/:/bin/sh\nhacluster:x:103:106::/var:/bin/false\n';
-  expect(clusterUserIds(users)).toEqual({ uid: 103, gid: 106 });
-  expect(clusterUserIds('root:x:0:0:root:/root:/bin/sh\n')).toBeUndefined();
 });

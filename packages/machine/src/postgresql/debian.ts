@@ -1,10 +1,10 @@
 /** Debian's layout of PostgreSQL: finds a database cluster, edits its settings, and takes it away from systemd. */
-import { spawnSync } from 'node:child_process';
 import { existsSync, globSync, rmSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { SystoleError } from '@systole/kernel';
 import type { StandAloneState } from '@systole/procedures/task';
 import { oldestPostgresql } from '@systole/services/recipes/services';
+import { runFileSync } from '../system/run-file.ts';
 import { readConfig, replaceConfig, replaceHba } from './config-files.ts';
 import { isRunning, type LocalServer, reload, runAs, start } from './local-server.ts';
 import { removePassword, storedPassword } from './replication-user.ts';
@@ -81,7 +81,7 @@ const hasSystemd = (): boolean => existsSync('/run/systemd/system');
 
 function systemctl(...args: readonly string[]): void {
   if (!hasSystemd()) return;
-  const { status, stderr, error } = spawnSync('systemctl', args, { encoding: 'utf8' });
+  const { status, stderr, error } = runFileSync('systemctl', args);
   if (status !== 0)
     throw new SystoleError('failed', `systemctl ${args.join(' ')} failed: ${error?.message ?? stderr.trim()}`);
 }
@@ -105,7 +105,7 @@ export const standAloneState = (server: LocalServer): Omit<StandAloneState, 'has
   isRunning: isRunning(server),
   startConf: existsSync(startFile(server)) ? readConfig(server, startFile(server)) : 'auto\n',
   enabledUnits: [unitOf(server), 'postgresql'].filter(
-    (unit) => hasSystemd() && spawnSync('systemctl', ['is-enabled', unit], { encoding: 'utf8' }).stdout === 'enabled\n',
+    (unit) => hasSystemd() && runFileSync('systemctl', ['is-enabled', unit]).stdout === 'enabled\n',
   ),
   hasListenFile: existsSync(listenFile(server)),
   hasPassword: storedPassword(server) !== undefined,

@@ -1,9 +1,9 @@
 /** Runs queries and programs of the PostgreSQL server on this machine, as its system user. */
-import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import process from 'node:process';
 import { fail, ok, type Result, SystoleError } from '@systole/kernel';
+import { type Ran, runFileSync } from '../system/run-file.ts';
 
 /** Long enough for crash recovery, or a shutdown checkpoint, of a large database. */
 const controlTimeoutS = 3600;
@@ -44,10 +44,9 @@ export function needRoot(): void {
   if (process.geteuid?.() !== 0) throw new SystoleError('permission', 'this command must be run as root');
 }
 
-const spawnAs = (owner: string, argv: readonly string[], input = '', timeout?: number): SpawnSyncReturns<string> =>
-  spawnSync('runuser', ['-u', owner, '--', ...argv], {
+const spawnAs = (owner: string, argv: readonly string[], input = '', timeout?: number): Ran =>
+  runFileSync('runuser', ['-u', owner, '--', ...argv], {
     cwd: '/',
-    encoding: 'utf8',
     env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', LC_ALL: 'C' },
     input,
     timeout,
@@ -93,7 +92,7 @@ const control = ({ owner, bin, data }: LocalServer, ...args: readonly string[]):
 
 export function start(server: LocalServer, options = ''): void {
   // If this fails, so does the start, and its log has the cause.
-  if (!existsSync(server.socketDirectory)) spawnSync('install', ['-d', '-o', server.owner, server.socketDirectory]);
+  if (!existsSync(server.socketDirectory)) runFileSync('install', ['-d', '-o', server.owner, server.socketDirectory]);
   try {
     control(server, 'start', '-l', server.logfile, '-o', `-c config_file=${server.config} ${options}`);
   } catch (error) {

@@ -8,6 +8,7 @@ import { glob, opendir, readFile, realpath, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { FileFacts } from '@systole/api';
 import { ignoreCodes } from '@systole/kernel';
+import { type AccountDatabase, localAccounts } from '@systole/linux/system/accounts';
 import { isCertificate, isInEtc, isPerNode, referencesIn } from './file-references.ts';
 
 /** For all resources of a node together. The results are sent to another node in one message. */
@@ -41,7 +42,7 @@ export class FileScan {
   readonly digests: DigestCache = new Map();
   readonly #options: FileScanOptions;
   #count = 0;
-  #names: Promise<readonly ReadonlyMap<number, string>[]> | undefined;
+  #names: readonly ReadonlyMap<number, string>[] | undefined;
 
   constructor(options: FileScanOptions) {
     this.#options = options;
@@ -115,7 +116,7 @@ export class FileScan {
   }
 
   async #factsOf(path: string, stats: Stats): Promise<Omit<FileFacts, 'type'>> {
-    return { path, ageMs: ageOf(stats), mode: (stats.mode & 0o7777).toString(8), owner: await this.#ownerOf(stats) };
+    return { path, ageMs: ageOf(stats), mode: (stats.mode & 0o7777).toString(8), owner: this.#ownerOf(stats) };
   }
 
   async #digestOf(path: string, { dev, ino, size, ctimeMs }: Stats): Promise<string> {
@@ -136,9 +137,9 @@ export class FileScan {
   }
 
   /** System users get different numeric ids on different machines, so names are compared. */
-  async #ownerOf({ uid, gid }: Stats): Promise<string> {
-    this.#names ??= Promise.all(['/etc/passwd', '/etc/group'].map(namesIn));
-    const [users, groups] = await this.#names;
+  #ownerOf({ uid, gid }: Stats): string {
+    this.#names ??= [namesIn('passwd'), namesIn('group')];
+    const [users, groups] = this.#names;
     return `${users?.get(uid) ?? uid}:${groups?.get(gid) ?? gid}`;
   }
 }
@@ -158,10 +159,13 @@ async function matchesOf(pattern: string): Promise<readonly string[]> {
   return paths.toSorted();
 }
 
-async function namesIn(file: string): Promise<ReadonlyMap<number, string>> {
-  const rows = ((await ifPresent(readFile(file, 'utf8'))) ?? '').matchAll(/^([^:\n]+):[^:\n]*:(\d+):/gm);
-  return new Map([...rows].toReversed().map(([, name = '', id]) => [Number(id), name]));
-}
+/** If several names have one ID, the first counts. */
+const namesIn = (database: AccountDatabase): ReadonlyMap<number, string> =>
+  new Map(
+    localAccounts(database)
+      .toReversed()
+      .map(({ name, id }) => [id, name]),
+  );
 
 const ageOf = (stats: Stats | undefined): number => Math.max(0, Math.round(Date.now() - (stats?.ctimeMs ?? 0)));
 

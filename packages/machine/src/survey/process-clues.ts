@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { ignoreCodes } from '@systole/kernel';
 import { statOf } from '@systole/linux/processes/process-stat';
+import { type Account, localAccounts } from '@systole/linux/system/accounts';
 import { runFile } from '../system/run-file.ts';
 import { inspectionMs } from '../system/systemctl.ts';
 import { likelyState, type StateClues } from './local-state.ts';
@@ -22,19 +23,19 @@ export async function withProcessClues(clues: StateClues): Promise<StateClues> {
     const uid = /^Uid:\s+\d+\s+(\d+)/mu.exec(await textOf(`/proc/${pid}/status`))?.[1];
     if (uid !== undefined) uids.add(Number(uid));
   }
-  const { likely, homes } = cluesOfUsers(uids, await textOf('/etc/passwd'));
+  const { likely, homes } = cluesOfUsers(uids, localAccounts('passwd'));
   const smbd = pids.find((pid) => statOf(pid)?.name === 'smbd');
   const certain = smbd === undefined ? [] : await sharesOf(smbd);
   return { ...clues, certain, likely: [...clues.likely, ...likely], homes };
 }
 
-/** A daemon often switches to its user by itself, so its unit does not name one. `passwd` is the content of /etc/passwd. */
+/** A daemon often switches to its user by itself, so its unit does not name one. */
 export function cluesOfUsers(
   uids: ReadonlySet<number>,
-  passwd: string,
+  accounts: readonly Account[],
 ): Required<Pick<StateClues, 'likely' | 'homes'>> {
-  const users = [...passwd.matchAll(/^([^:\n]+):[^:\n]*:(\d+):\d+:[^:\n]*:([^:\n]*):/gmu)]
-    .map(([, name = '', uid, path = '']) => ({ name, uid: Number(uid), path }))
+  const users = accounts
+    .map(({ name, id, home }) => ({ name, uid: id, path: home }))
     .filter(({ uid }) => uid !== 0 && uids.has(uid));
   const isState = ({ path }: { readonly path: string }): boolean => /^\/var\/(?:mail|(?:lib|spool)\/.+)$/u.test(path);
   return {

@@ -4,8 +4,6 @@ import type { NetworkState } from '@systole/api';
 import { runFile } from './run-file.ts';
 import { programMs } from './systemctl.ts';
 
-const outputBytesMax = 64 * 1024 * 1024;
-
 /** The number with which keepalived marks its routes and rules. */
 const keepalivedProtocol = '18';
 
@@ -20,9 +18,7 @@ export interface Interface {
 export const parseList = <T = Entry>(line: string | undefined): readonly T[] => JSON.parse(line?.trim() || '[]') as T[];
 
 export async function listOf<T = Entry>(...args: readonly string[]): Promise<readonly T[]> {
-  return parseList<T>(
-    (await runFile('ip', ['-json', ...args], { timeout: programMs, maxBuffer: outputBytesMax })).stdout,
-  );
+  return parseList<T>((await runFile('ip', ['-json', ...args], { timeout: programMs })).stdout);
 }
 
 /** The fields that say who added an entry or what state its link is in, and not what it does. */
@@ -63,7 +59,7 @@ done
 if [ -e /proc/net/ip_vs ] && command -v ipvsadm >/dev/null; then ipvsadm -S -n; fi`;
 
 export async function networkState(): Promise<NetworkState> {
-  const options = { timeout: programMs, maxBuffer: outputBytesMax };
+  const options = { timeout: programMs };
   const [first, ...lines] = (await runFile('sh', ['-c', listEverything, 'sh', ...families()], options)).stdout.split(
     '\n',
   );

@@ -1,7 +1,7 @@
 /** Runs the programs that prepare a volume, and reads the optional files of /proc and /sys. */
-import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import process from 'node:process';
+import { runFileSync } from '../system/run-file.ts';
 
 const searchPath = (): string => `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/sbin:/sbin`;
 /** An error message is stored with the procedure. */
@@ -16,7 +16,7 @@ export const attempt = (program: string, ...args: readonly string[]) => attemptW
 
 export function attemptWith(variables: Readonly<Record<string, string>>, program: string, args: readonly string[]) {
   const env = { ...process.env, ...variables, PATH: searchPath(), LC_ALL: 'C' };
-  const { status, stdout, stderr, error } = spawnSync(program, args, { encoding: 'utf8', env, input: '' });
+  const { status, stdout, stderr, error } = runFileSync(program, args, { env, input: '' });
   const reason = error?.message ?? [...stderr.matchAll(/ocf-exit-reason:(.+)/g)].at(-1)?.[1];
   const message = reason ?? `${stderr}${stdout}`.trim().slice(0, messageLengthMax);
   return { isOk: status === 0, stdout, message };

@@ -4,6 +4,7 @@ import { release } from 'node:os';
 import { join, relative } from 'node:path';
 import type { DirectoryFacts, StorageSurvey, StorageSurveyRequest } from '@systole/api';
 import { defined } from '@systole/kernel';
+import { type AccountDatabase, localAccounts } from '@systole/linux/system/accounts';
 import { parentsOf } from '../system/parents.ts';
 import { attachedDisks, inspectDisk, spareDisks } from './disks.ts';
 import { attempt, ifPresent, isInstalled } from './programs.ts';
@@ -41,18 +42,13 @@ export function surveyStorage({ directories, disks, findsSpares }: StorageSurvey
     directories: directories.map((path) => inspectDirectory(path, files, walkMs / directories.length)),
     minors: numbers(`${readdirSync('/sys/class/block').join(' ')} ${resources}`, /\b(?:drbd|minor\s+)(\d+)/g),
     ports: numbers(resources, /\baddress\s[^;]*:(\d+)\s*;/g),
-    users: accountsIn('/etc/passwd'),
-    groups: accountsIn('/etc/group'),
+    users: accountsIn('passwd'),
+    groups: accountsIn('group'),
   };
 }
 
-const accountsIn = (file: string): Readonly<Record<string, number>> =>
-  Object.fromEntries(
-    [...readFileSync(file, 'utf8').matchAll(/^([^:\n]+):[^:\n]*:(\d+):/gm)].map(([, name = '', id]) => [
-      name,
-      Number(id),
-    ]),
-  );
+const accountsIn = (database: AccountDatabase): Readonly<Record<string, number>> =>
+  Object.fromEntries(localAccounts(database).map(({ name, id }) => [name, id]));
 
 export const isEmpty = (path: string): boolean => ifPresent(() => readdirSync(path).length) === 0;
 

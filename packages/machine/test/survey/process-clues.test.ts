@@ -1,3 +1,4 @@
+import { parseAccounts } from '@systole/linux/system/accounts';
 import { expect, test } from 'vitest';
 import { cluesOfUsers, writableShares } from '../../src/survey/process-clues.ts';
 
@@ -8,7 +9,7 @@ other:x:103:103::/var/lib/other:/bin/sh
 `;
 
 test("the users of a service's processes point to their directories, except for root", () => {
-  const { likely, homes } = cluesOfUsers(new Set([0, 101, 102]), passwd);
+  const { likely, homes } = cluesOfUsers(new Set([0, 101, 102]), parseAccounts(passwd));
   expect(likely).toEqual(expect.arrayContaining(['/var/lib/bind', '/var/spool/bind', '/var/spool/exim4']));
   expect(likely.join()).not.toMatch(/root|other/);
   expect(homes).toEqual([{ path: '/var/cache/bind', uid: 101 }]);

@@ -1,6 +1,6 @@
 /** Saves and restores the owner and mode of a file. Owners are saved by name, because ids differ between machines. */
-import { spawnSync } from 'node:child_process';
 import { chmodSync, chownSync, type Stats, statSync } from 'node:fs';
+import { runFileSync } from '@systole/machine/system/run-file';
 import type { Ownership } from './archive.ts';
 
 const entries = new Map<string, readonly string[]>();
@@ -9,7 +9,7 @@ const entries = new Map<string, readonly string[]>();
 function entryOf(database: 'passwd' | 'group', key: string): readonly string[] {
   const known = entries.get(`${database} ${key}`);
   if (known !== undefined) return known;
-  const { status, stdout } = spawnSync('getent', [database, '--', key], { encoding: 'utf8' });
+  const { status, stdout } = runFileSync('getent', [database, '--', key]);
   const fields = status === 0 ? stdout.trim().split(':') : [];
   entries.set(`${database} ${key}`, fields);
   return fields;

@@ -2,11 +2,11 @@
  * Validates a configuration file with `systoled --check` before it is installed, so that the shell never writes one
  * that the daemon rejects.
  */
-import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import process from 'node:process';
 import { SystoleError } from '@systole/kernel';
+import { type Ran, runFileSync } from '@systole/machine/system/run-file';
 import type { Context } from '../../shell/context.ts';
 
 const checkTimeoutMs = 60_000;
@@ -46,8 +46,8 @@ function refusal(context: Context, path: string, content: string): string | unde
   }
 }
 
-export function runCheck(path: string): SpawnSyncReturns<string> {
+export function runCheck(path: string): Ran {
   const PATH = [dirname(process.argv[1] ?? '/'), process.env['PATH'] ?? '/usr/bin', '/usr/sbin'].join(':');
-  const options = { encoding: 'utf8', env: { ...process.env, PATH }, timeout: checkTimeoutMs } as const;
-  return spawnSync('systoled', ['--config', path, '--check'], options);
+  const options = { env: { ...process.env, PATH }, timeout: checkTimeoutMs } as const;
+  return runFileSync('systoled', ['--config', path, '--check'], options);
 }

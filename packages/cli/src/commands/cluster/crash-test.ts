@@ -2,11 +2,12 @@
  * `systole cluster crash_test`: injects a failure and reports how the cluster recovered. The test is refused unless a
  * device can fence the affected node, because the cluster could not recover without one.
  */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import type { StatusReport } from '@systole/api';
 import { sh, SystoleError } from '@systole/kernel';
 import { formatSpan } from '@systole/diagnostics/text/time';
+import { runFileSync } from '@systole/machine/system/run-file';
 import { crashTest as procedure } from '@systole/procedures/crash-test';
 import { durationArgument } from '../../shell/arguments.ts';
 import { type Context, findSocket } from '../../shell/context.ts';
@@ -118,7 +119,7 @@ async function blockTraffic(context: Context, cutMs: number): Promise<string | v
   const port = await linkPort(context);
   const table = 'inet systole_crash_test';
   const rules = `add table ${table}; add chain ${table} in { type filter hook input priority -300; }; add rule ${table} in udp dport ${port} drop`;
-  const { status, stderr, error } = spawnSync('nft', [rules], { encoding: 'utf8' });
+  const { status, stderr, error } = runFileSync('nft', [rules]);
   if (error !== undefined || status !== 0)
     throw new SystoleError('failed', `cannot block cluster traffic with nft: ${error?.message ?? stderr.trim()}`);
   spawn('/bin/sh', ['-c', `sleep ${Math.ceil(cutMs / 1000)}; nft delete table ${table}`], {

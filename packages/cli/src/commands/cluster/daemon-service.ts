@@ -1,7 +1,7 @@
 /** Controls the daemon's systemd unit, and reports the daemon's own error if it does not start. */
-import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { printable, SystoleError } from '@systole/kernel';
+import { runFileSync } from '@systole/machine/system/run-file';
 import { DEFAULT_CONFIG } from '../../shell/context.ts';
 import { runCheck } from './check-node-file.ts';
 
@@ -18,17 +18,17 @@ export type ServiceAction = 'start' | 'restart' | 'enable' | 'disable';
 export function controlDaemon(action: ServiceAction | 'stop', file = DEFAULT_CONFIG, remedy = startAgain): void {
   const isStart = action === 'start' || action === 'restart';
   // Clears the start limit that earlier failures have reached. It fails harmlessly if the unit is not loaded.
-  if (isStart) spawnSync('systemctl', ['reset-failed', UNIT], { stdio: 'ignore' });
+  if (isStart) runFileSync('systemctl', ['reset-failed', UNIT], { stdio: 'ignore' });
   const since = Date.now();
-  const { status, stderr, error } = spawnSync('systemctl', [action, UNIT], { encoding: 'utf8' });
+  const { status, stderr, error } = runFileSync('systemctl', [action, UNIT]);
   if (error !== undefined) {
     throw new SystoleError('failed', `systemd is not available; start the daemon manually: systoled --config ${file}`, {
       cause: error,
     });
   }
   // The console outlives the daemon, to report that it is down. That is of no use on a machine that is being retired.
-  if (status === 0 && action === 'disable' && spawnSync('systemctl', ['is-active', '--quiet', UNIT]).status !== 0)
-    spawnSync('systemctl', ['stop', 'systole-console.service'], { stdio: 'ignore' });
+  if (status === 0 && action === 'disable' && runFileSync('systemctl', ['is-active', '--quiet', UNIT]).status !== 0)
+    runFileSync('systemctl', ['stop', 'systole-console.service'], { stdio: 'ignore' });
   if (status === 0) return;
   const errors = isStart ? startErrors(since) : [];
   if (errors.length === 0)
@@ -55,10 +55,10 @@ function startErrors(since: number): readonly string[] {
 
 /** The daemon's output since a Unix time in milliseconds. Empty if the journal cannot be read. */
 function journalSince(since: number): string {
-  const options = { encoding: 'utf8', timeout: JOURNAL_TIMEOUT_MS } as const;
-  spawnSync('journalctl', ['--sync'], options);
+  const options = { timeout: JOURNAL_TIMEOUT_MS } as const;
+  runFileSync('journalctl', ['--sync'], options);
   const query = ['--identifier=systoled', `--since=@${(since / 1000).toFixed(3)}`, '--output=cat', '--quiet'];
-  return spawnSync('journalctl', query, options).stdout ?? '';
+  return runFileSync('journalctl', query, options).stdout;
 }
 
 /** Extracts plain-text lines and logged errors. Each is listed once, although systemd retries the start. */

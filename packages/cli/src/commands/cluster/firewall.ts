@@ -1,13 +1,13 @@
 /** Detects this machine's firewall, and prints the commands that open the cluster's port. It never changes a firewall. */
-import { spawnSync } from 'node:child_process';
 import process from 'node:process';
 import { isJson, sh } from '@systole/kernel';
+import { runFileSync } from '@systole/machine/system/run-file';
 
 const commandTimeoutMs = 5000;
 
 function outputOf(program: string, ...args: readonly string[]): string {
   const env = { ...process.env, LC_ALL: 'C', PATH: `${process.env['PATH'] ?? '/usr/bin'}:/usr/sbin` };
-  return spawnSync(program, args, { encoding: 'utf8', timeout: commandTimeoutMs, env }).stdout?.trim() ?? '';
+  return runFileSync(program, args, { timeout: commandTimeoutMs, env }).stdout.trim();
 }
 
 interface Chain {

@@ -2,10 +2,10 @@
  * Preflight checks of this machine: required programs, name resolution, time synchronization, the UDP port and
  * multicast. The checks only produce warnings and never prevent cluster setup.
  */
-import { spawnSync } from 'node:child_process';
 import { createSocket, type Socket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { existsSync } from 'node:fs';
+import { runFileSync } from '@systole/machine/system/run-file';
 import { localFirewalldRules, zoneOption } from './firewall.ts';
 
 /** How long to listen for the cluster. Running nodes send a heartbeat every 50 ms, so this covers twenty of them. */
@@ -14,10 +14,10 @@ const LISTEN_MS = 1000;
 const RESOLVE_MS = 2000;
 
 const has = (program: string): boolean =>
-  spawnSync('/bin/sh', ['-c', `command -v ${program}`], { stdio: 'ignore' }).status === 0;
+  runFileSync('/bin/sh', ['-c', `command -v ${program}`], { stdio: 'ignore' }).status === 0;
 
 const outputOf = (program: string, ...args: readonly string[]): string =>
-  spawnSync(program, args, { encoding: 'utf8', timeout: RESOLVE_MS }).stdout?.trim() ?? '';
+  runFileSync(program, args, { timeout: RESOLVE_MS }).stdout.trim();
 
 /** Returns warnings about this machine that do not depend on the network settings. */
 export function preflight(loadsWatchdog = false): readonly string[] {

@@ -1,9 +1,9 @@
 /** The timeouts that `cluster init --watchdog` chooses, and the checks of a new node's watchdog. */
-import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { StatusReport } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
+import { runFileSync } from '@systole/machine/system/run-file';
 
 /** A shorter watchdog would reset a machine that is merely busy. */
 const watchdogMinS = 5;
@@ -46,7 +46,7 @@ const modprobeTimeoutMs = 30_000;
  * only once it is loaded, which does not arm it. If it cannot be loaded, `checkArmed` reports the daemon's explanation.
  */
 export function checkDisarmable(device: string): void {
-  if (!existsSync(device)) spawnSync('modprobe', ['--', 'softdog'], { stdio: 'ignore', timeout: modprobeTimeoutMs });
+  if (!existsSync(device)) runFileSync('modprobe', ['--', 'softdog'], { stdio: 'ignore', timeout: modprobeTimeoutMs });
   const flag = `/sys/class/watchdog/${basename(device).replace(/^watchdog$/u, 'watchdog0')}/nowayout`;
   if (existsSync(flag) && readFileSync(flag, 'utf8').trim() === '1')
     throw new SystoleError(

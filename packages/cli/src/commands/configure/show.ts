@@ -1,5 +1,4 @@
 /** `systole configure show`, `save`, `edit`, `get-property` and `describe`. */
-import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -32,6 +31,7 @@ import { host, isCollecting, openSession } from '../../editing/editing-session.t
 import { getPropertyOptions, saveOptions, showOptions } from '../../options/configure.ts';
 import { extractOptions, readCommandOptions } from '../../shell/command-options.ts';
 import { Draft } from '@systole/language/draft/draft';
+import { runFileSync } from '@systole/machine/system/run-file';
 
 /**
  * When invoked as `crm`, prints a complete CIB like crmsh does, because Puppet looks for the configuration inside it.
@@ -148,7 +148,7 @@ async function editAgain(context: Context, error: unknown): Promise<boolean> {
 function runEditor(file: string): void {
   const chosen = readSettings().editor;
   const editor = chosen !== '' ? chosen : (process.env['VISUAL'] ?? process.env['EDITOR'] ?? 'vi');
-  const { status, error } = spawnSync(`${editor} '${file}'`, { shell: true, stdio: 'inherit' });
+  const { status, error } = runFileSync('/bin/sh', ['-c', `${editor} "$0"`, file], { stdio: 'inherit' });
   if (error !== undefined || status !== 0)
     throw new SystoleError('failed', `the editor ${editor} failed; nothing was changed`);
 }

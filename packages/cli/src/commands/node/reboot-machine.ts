@@ -1,5 +1,4 @@
 /** What `node reboot` asks of and does to this machine. */
-import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import process from 'node:process';
@@ -7,6 +6,7 @@ import type { StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { unitServices } from '@systole/diagnostics/findings/service-units';
 import { type DescribedHazard, describeHazards } from '@systole/diagnostics/findings/unit-hazards';
+import { type Ran, runFileSync } from '@systole/machine/system/run-file';
 import type { Restart } from '@systole/procedures/host';
 import {
   isDaemonRestartRequired,
@@ -18,11 +18,11 @@ import { localHazards } from '../../host/unit-hazards.ts';
 const DAEMON_UNIT = 'systoled.service';
 const QUERY_TIMEOUT_MS = 120_000;
 
-const query = (program: string, ...args: readonly string[]): SpawnSyncReturns<string> =>
-  spawnSync(program, args, { encoding: 'utf8', timeout: QUERY_TIMEOUT_MS, env: { ...process.env, LC_ALL: 'C' } });
+const query = (program: string, ...args: readonly string[]): Ran =>
+  runFileSync(program, args, { timeout: QUERY_TIMEOUT_MS, env: { ...process.env, LC_ALL: 'C' } });
 
 const unitProperty = (unit: string, name: string): string =>
-  query('systemctl', 'show', '--value', `--property=${name}`, '--', unit).stdout?.trim() ?? '';
+  query('systemctl', 'show', '--value', `--property=${name}`, '--', unit).stdout.trim();
 
 export const bootId = (): string => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
 
@@ -76,7 +76,7 @@ export async function neededRestart(): Promise<Restart> {
       ({ status, stdout }) => status === 1 && /reboot is (?:probably )?required/i.test(stdout),
     ) ||
     // needrestart also finds kernels outside /boot, and those with other file names.
-    /^NEEDRESTART-KSTA: [23]$/m.test(query('needrestart', '-b', '-k').stdout ?? '');
+    /^NEEDRESTART-KSTA: [23]$/m.test(query('needrestart', '-b', '-k').stdout);
   if (isRebootNeeded) return 'machine';
   const pid = unitProperty(DAEMON_UNIT, 'MainPID');
   return !existsSync(`/proc/${pid}/maps`) || (await isDaemonRestartRequired(files, pid)) ? 'daemon' : 'nothing';

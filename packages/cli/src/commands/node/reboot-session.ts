@@ -2,10 +2,11 @@
  * Makes `node reboot` independent of its terminal. The shell starts a copy of itself as a worker, outside the login session's
  * process group and cgroup, and only prints the worker's messages. The worker never waits for the shell, and also logs to the journal.
  */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { fstatSync } from 'node:fs';
 import process from 'node:process';
 import { type ErrorCode, SystoleError } from '@systole/kernel';
+import { runFileSync } from '@systole/machine/system/run-file';
 import type { Context } from '../../shell/context.ts';
 import { onInterrupt } from '../../shell/interrupt.ts';
 
@@ -72,7 +73,7 @@ export async function runAsWorker(work: (session: Session) => Promise<void>): Pr
 export async function followWorker(context: Context, args: readonly string[]): Promise<void> {
   const { socket, config, isForced } = context.options;
   const [program = '', ...words] = [
-    ...(spawnSync('systemd-run', [...SCOPE, 'true']).status === 0 ? ['systemd-run', ...SCOPE] : []),
+    ...(runFileSync('systemd-run', [...SCOPE, 'true']).status === 0 ? ['systemd-run', ...SCOPE] : []),
     process.execPath,
     '--',
     ...process.argv.slice(1, 2),

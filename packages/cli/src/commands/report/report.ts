@@ -2,7 +2,6 @@
  * `systole report`: creates a support archive. Values whose names look like passwords, keys or tokens are redacted from
  * the configuration, events and log excerpts.
  */
-import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
@@ -16,6 +15,7 @@ import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { describeFailure, expectedFailure } from '../../shell/failure.ts';
 import { formatTime } from '@systole/diagnostics/text/time';
+import { runFileSync } from '@systole/machine/system/run-file';
 import { liveQuorumFacts } from '../../shell/quorum-facts.ts';
 import { collectInputs } from './inputs.ts';
 import { timeline } from '../history/timeline.ts';
@@ -34,7 +34,7 @@ export async function report(context: Context, args: readonly string[]): Promise
   try {
     await collect(context, known, write);
     const packed = join(directory, 'report.tar.gz');
-    const { status, stderr, error } = spawnSync('tar', ['-czf', packed, '-C', directory, name], { encoding: 'utf8' });
+    const { status, stderr, error } = runFileSync('tar', ['-czf', packed, '-C', directory, name]);
     if (error !== undefined || status !== 0)
       throw new SystoleError('failed', `cannot write ${archive}: ${error?.message ?? stderr.trim()}`);
     writePrivateFile(archive, readFileSync(packed));

@@ -2,11 +2,11 @@
  * Runs the locally installed Pacemaker policy engine. Scenarios are applied with Pacemaker's own tools to a copy of its
  * own CIB, so that Systole's import and export cannot influence the result.
  */
-import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fail, type Result } from '@systole/kernel';
+import { type RunFailure, runFile } from '@systole/machine/system/run-file';
 import { type PlannedAction, actionsOfGraph } from '@systole/takeover/planned-actions';
 import type { Question } from '@systole/takeover/questions';
 import { environment } from './machine.ts';
@@ -70,15 +70,13 @@ export class PacemakersEngine {
  * line.
  */
 function run(command: readonly string[], cib: string): Promise<string | undefined> {
-  return new Promise((resolve) => {
-    // Use the lowest priority, so as not to disturb the cluster running on this machine.
-    const words = ['-n', '19', ...command];
-    const env = { ...environment, CIB_file: cib };
-    execFile('nice', words, { env, timeout: ANSWER_MS, maxBuffer: 64 * 1024 * 1024 }, (error, stdout, stderr) => {
-      if (error === null) return resolve(undefined);
+  // Use the lowest priority, so as not to disturb the cluster running on this machine.
+  return runFile('nice', ['-n', '19', ...command], { env: { ...environment, CIB_file: cib }, timeout: ANSWER_MS }).then(
+    () => undefined,
+    ({ stdout = '', stderr = '', killed, code }: RunFailure) => {
       const last = `${stdout}\n${stderr}`.trim().split('\n').at(-1) ?? '';
-      const how = error.killed === true ? `timed out after ${ANSWER_MS / 1000} s` : `exit status ${String(error.code)}`;
-      resolve(`${command[0] ?? ''}: ${how}${last === '' ? '' : `: ${last}`}`);
-    });
-  });
+      const how = killed === true ? `timed out after ${ANSWER_MS / 1000} s` : `exit status ${String(code)}`;
+      return `${command[0] ?? ''}: ${how}${last === '' ? '' : `: ${last}`}`;
+    },
+  );
 }

@@ -1,9 +1,9 @@
 /** Read-only checks of the Pacemaker installation on this machine. */
-import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sbdStopProblem } from '@systole/api';
 import { allPrimitives, type Cib } from '@systole/cib';
+import { runFileSync } from '@systole/machine/system/run-file';
 import { formatAgentName } from '@systole/ra';
 import { absenceOf } from '../../host/installed-agents.ts';
 import type { TakeoverFinding } from '@systole/takeover/finding';
@@ -17,11 +17,9 @@ export const environment = { ...process.env, PATH: `${process.env['PATH'] ?? ''}
 
 /** Returns a program's standard output, or undefined if it is missing or fails. */
 export function outputOf(program: string, ...args: readonly string[]): string | undefined {
-  const { status, stdout } = spawnSync(program, args, {
+  const { status, stdout } = runFileSync(program, args, {
     env: environment,
-    encoding: 'utf8',
     timeout: 30_000,
-    maxBuffer: 256 * 1024 * 1024,
   });
   return status === 0 ? stdout : undefined;
 }

@@ -1,8 +1,8 @@
 /** Queries and controls the running Pacemaker on this machine through its own tools. */
-import { execFile } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Cib, clusterOption } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
+import { type RunFailure, runFile } from '@systole/machine/system/run-file';
 import { readCibXml } from '../../shell/cib-xml.ts';
 import { type Adoption, adoptionOf, stateName } from '@systole/takeover/adoption';
 import type { OldCluster } from '@systole/takeover/steps';
@@ -12,16 +12,14 @@ import { environment } from './machine.ts';
 const writtenMs = 20_000;
 
 /** Runs a Pacemaker tool and returns its output. @throws SystoleError with the last line of its standard error. */
-function pacemakers(program: string, ...args: readonly string[]): Promise<string> {
-  const options = { env: environment, timeout: 30_000, maxBuffer: 256 * 1024 * 1024 };
-  return new Promise((resolve, reject) => {
-    execFile(program, args, options, (error, stdout, stderr) => {
-      if (error === null) return resolve(stdout);
-      const last = stderr.trim().split('\n').at(-1) || error.message;
-      reject(new SystoleError('failed', `${program}: ${last}`, { cause: error }));
-    });
-  });
-}
+const pacemakers = (program: string, ...args: readonly string[]): Promise<string> =>
+  runFile(program, args, { env: environment, timeout: 30_000 }).then(
+    ({ stdout }) => stdout,
+    (error: RunFailure) => {
+      const last = error.stderr?.trim().split('\n').at(-1) || error.message;
+      throw new SystoleError('failed', `${program}: ${last}`, { cause: error });
+    },
+  );
 
 async function oldCib(): Promise<Cib> {
   return readCibXml(await pacemakers('cibadmin', '--query'), "Pacemaker's CIB").cib;

@@ -8,7 +8,6 @@ import { loadBalancersIn } from '@systole/status/load-balancers';
 
 /** Shorter than the timeout of a cluster query, so that the caller learns the reason. */
 const timeoutMs = 4000;
-const outputBytesMax = 16 * 1024 * 1024;
 
 export async function directorReports(
   configuration: Configuration,
@@ -27,7 +26,7 @@ async function reportOf(resource: string, places: AgentPlaces): Promise<Director
     SYSTOLE_NODE: process.execPath,
   };
   try {
-    const options = { env, timeout: timeoutMs, maxBuffer: outputBytesMax };
+    const options = { env, timeout: timeoutMs };
     const { stdout } = await runFile(`${places.own}/ipvs/ipvs`, ['report'], options);
     return { resource, services: JSON.parse(stdout) as DirectorReport['services'] };
   } catch (error) {

@@ -6,7 +6,7 @@ import { chmod, chown, mkdir, rename, rm, stat, writeFile } from 'node:fs/promis
 import { dirname, join } from 'node:path';
 import { consoleFiles, type ConsoleSettings } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
-import { userIds } from '@systole/linux/system/cluster-user';
+import { localUser } from '@systole/linux/system/accounts';
 import type { Certificate } from './certificate.ts';
 
 /** The unprivileged user of `systole-console`, and its group. */
@@ -23,7 +23,7 @@ export class ConsoleDirectory {
 
   /** @throws SystoleError if that user does not exist. */
   static async open(path: string, isRoot = process.getuid?.() === 0): Promise<ConsoleDirectory> {
-    const ids = isRoot ? userIds(consoleUser) : undefined;
+    const ids = isRoot ? localUser(consoleUser) : undefined;
     if (isRoot && ids === undefined) {
       const make = `useradd --system --user-group --no-create-home --shell /usr/sbin/nologin ${consoleUser}`;
       throw new SystoleError('failed', `the user ${consoleUser} does not exist; create it with: ${make}`);

@@ -6,7 +6,7 @@ import type { Principal } from '../../http/sessions/sign-in.ts';
 import { callC, ifAvailable } from '@systole/linux/native/library';
 import { pamLibrary } from '@systole/linux/native/pam';
 import { endProtection } from '@systole/linux/processes/oom-protection';
-import { clusterUser } from '@systole/linux/system/cluster-user';
+import { clusterUser } from '@systole/linux/system/accounts';
 
 export interface PasswordQuestion {
   readonly user: string;

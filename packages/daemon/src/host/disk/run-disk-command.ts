@@ -1,9 +1,9 @@
 /**
  * Runs a command on several disks concurrently, each in its own process, and collects the results that arrive in time.
  */
-import { execFile } from 'node:child_process';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
+import { type RunFailure, runFile } from '@systole/machine/system/run-file';
 import type { DiskCommand, DiskCommandResult, DiskResponse } from '@systole/stonith/disk';
 
 /** Timeout for a disk command, the same as sbd's. */
@@ -34,16 +34,12 @@ function runOnDisk(program: URL, disk: string, command: DiskCommand): Promise<Di
       resolve({ disk, problem });
     };
     let late = setTimeout(() => giveUp(`was not accessed within ${beginMs} ms: this machine is overloaded`), beginMs);
-    const child = execFile(
-      process.execPath,
-      ['--', fileURLToPath(program), disk, JSON.stringify(command)],
-      { maxBuffer: 1024 * 1024 },
-      (error, stdout, stderr) => {
-        clearTimeout(late);
-        if (error === null) resolve({ disk, found: JSON.parse(stdout) as DiskCommandResult });
-        else resolve({ disk, problem: stderr.trim() === '' ? error.message : stderr.trim() });
-      },
-    );
+    const running = runFile(process.execPath, ['--', fileURLToPath(program), disk, JSON.stringify(command)]);
+    const { child } = running;
+    void running
+      .then(({ stdout }) => resolve({ disk, found: JSON.parse(stdout) as DiskCommandResult }))
+      .catch(({ stderr = '', message }: RunFailure) => resolve({ disk, problem: stderr.trim() || message }))
+      .finally(() => clearTimeout(late));
     // The first output means that the process has started.
     child.stdout?.once('data', () => {
       clearTimeout(late);

@@ -2,10 +2,11 @@
  * Opens the sandbox of `systole-arbiter.service` for the state directory and key files that its configuration names.
  * The unit runs this as root before each start.
  */
-import { execFileSync } from 'node:child_process';
 import { existsSync, lchownSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { replaceFile } from '@systole/linux/system/replace-file';
+import { localUser } from '@systole/linux/system/accounts';
+import { runFileSync } from '@systole/machine/system/run-file';
 import { type ArbiterSettings, defaultArbiterState } from '../../configuration/arbiter-file.ts';
 
 const user = 'systole-arbiter';
@@ -31,7 +32,8 @@ export async function prepareSandbox({ state, clusters, sites }: ArbiterSettings
   mkdirSync(dirname(dropInFile), { recursive: true });
   if (text === undefined) rmSync(dropInFile);
   else await replaceFile(dropInFile, text, 0o644);
-  execFileSync('systemctl', ['daemon-reload']);
+  const { status, stderr, error } = runFileSync('systemctl', ['daemon-reload']);
+  if (status !== 0) throw new Error(`systemctl daemon-reload failed: ${error?.message ?? stderr.trim()}`);
 }
 
 const isWithin = (path: string, directory: string): boolean => `${path}/`.startsWith(`${directory}/`);
@@ -45,9 +47,9 @@ function claimDirectory(path: string): boolean {
   if (statSync(path).uid !== 0) return true;
   const names = readdirSync(path);
   if (!names.every((name) => stateFile.test(name))) return false;
-  const id = (flag: string): number => Number(execFileSync('id', [flag, user], { encoding: 'utf8' }));
-  const [uid, gid] = [id('-u'), id('-g')];
-  for (const name of [...names, '.']) lchownSync(join(realpathSync(path), name), uid, gid);
+  const owner = localUser(user);
+  if (owner === undefined) throw new Error(`the user ${user} does not exist; reinstall the package to create it`);
+  for (const name of [...names, '.']) lchownSync(join(realpathSync(path), name), owner.id, owner.gid);
   return true;
 }
 

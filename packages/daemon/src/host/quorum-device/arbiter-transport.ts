@@ -2,7 +2,6 @@
  * The sockets, clock and heuristics around `ArbiterConnection`. Runs in the messaging thread, because quorum depends on
  * it. Heuristics are commands configured by the operator, all of which must succeed.
  */
-import { execFile } from 'node:child_process';
 import { createSocket, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import { printable, type Random } from '@systole/kernel';
@@ -11,6 +10,7 @@ import { ArbiterConnection, type ArbiterConnectionEffect, type ArbiterConnection
 import { familyOf, knownAddress } from '../names/known-addresses.ts';
 import { withoutBlocking } from '@systole/linux/processes/indirect-launch';
 import { Alarm, systemClock } from '@systole/linux/system/clock';
+import { runFile } from '@systole/machine/system/run-file';
 import type { QuorumDeviceTransport, QuorumDeviceEvents } from './device-transport.ts';
 
 /** Plain data that is passed to the thread. */
@@ -150,9 +150,13 @@ export class ArbiterTransport implements QuorumDeviceTransport {
   }
 }
 
+/** A heuristic that writes more is stopped, and fails. */
+const heuristicOutputBytes = 1024 * 1024;
+
 function succeeds(argv: readonly string[]): Promise<boolean> {
   const [program = '', ...rest] = withoutBlocking(argv);
-  return new Promise((resolve) => {
-    execFile(program, rest, { timeout: heuristicMs, killSignal: 'SIGKILL' }, (error) => resolve(error === null));
-  });
+  return runFile(program, rest, { timeout: heuristicMs, killSignal: 'SIGKILL', maxBuffer: heuristicOutputBytes }).then(
+    () => true,
+    () => false,
+  );
 }

@@ -1,7 +1,7 @@
 /** Tests whether the user of a service may enter its working directory. */
-import { readFile, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { ignoreCodes } from '@systole/kernel';
-import { type UserIds, userIds } from '@systole/linux/system/cluster-user';
+import { type Account, localUser } from '@systole/linux/system/accounts';
 import { parentsOf } from '@systole/machine/system/parents';
 import { runFile } from '@systole/machine/system/run-file';
 
@@ -11,32 +11,28 @@ const attemptTimeoutMs = 2000;
 const exitDenied = 3;
 const [ownerSearch, everyoneSearch] = [0o100, 0o111];
 
-interface Permissions extends UserIds {
+type UserIds = Pick<Account, 'id' | 'gid'>;
+
+interface Permissions {
+  readonly uid: number;
+  readonly gid: number;
   readonly mode: number;
 }
 
 export interface AccessSources {
-  readonly readPasswd: () => Promise<string>;
+  readonly localUser: (name: string) => UserIds | undefined;
   readonly permissionsOf: (path: string) => Promise<Permissions | undefined>;
   /** Tries it as that user. False also if the attempt could not be made, because that is no evidence. */
   readonly isDenied: (ids: UserIds, directory: string) => Promise<boolean>;
 }
 
 const system: AccessSources = {
-  readPasswd: () => readFile('/etc/passwd', 'utf8'),
+  localUser,
   permissionsOf: (path) => stat(path).catch(ignoreCodes('ENOENT', 'ENOTDIR', 'EACCES')),
-  isDenied: ({ uid, gid }, directory) =>
+  isDenied: ({ id, gid }, directory) =>
     runFile(
       'setpriv',
-      [
-        `--reuid=${uid}`,
-        `--regid=${gid}`,
-        '--init-groups',
-        '/bin/sh',
-        '-c',
-        `cd "$0" || exit ${exitDenied}`,
-        directory,
-      ],
+      [`--reuid=${id}`, `--regid=${gid}`, '--init-groups', '/bin/sh', '-c', `cd "$0" || exit ${exitDenied}`, directory],
       { timeout: attemptTimeoutMs },
     ).then(
       () => false,
@@ -54,14 +50,14 @@ export class DirectoryAccess {
 
   /** `directory` is absolute, and contains no symbolic links. Only users in /etc/passwd are tested. */
   async isDenied(user: string, directory: string, now: number): Promise<boolean> {
-    const ids = userIds(user, await this.#sources.readPasswd());
+    const ids = this.#sources.localUser(user);
     if (ids === undefined) return false;
     const restricted: Permissions[] = [];
     for (const path of [...parentsOf(directory), directory]) {
       const found = await this.#sources.permissionsOf(path);
       if (found === undefined) return false;
       const { mode, uid, gid } = found;
-      const needed = uid === ids.uid ? ownerSearch : everyoneSearch;
+      const needed = uid === ids.id ? ownerSearch : everyoneSearch;
       if ((mode & needed) !== needed) restricted.push({ mode, uid, gid });
     }
     if (restricted.length === 0) return false;

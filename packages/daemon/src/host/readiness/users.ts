@@ -1,29 +1,27 @@
 /** Notices that the user of a service does not exist on this machine. */
-import { readFile } from 'node:fs/promises';
 import type { Units } from '@systole/diagnostics/findings/unit-facts';
 import { isCommandAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
-import { userIds } from '@systole/linux/system/cluster-user';
-import { runFile } from '@systole/machine/system/run-file';
+import { localUser } from '@systole/linux/system/accounts';
+import { findAccount } from '@systole/machine/system/find-account';
 import type { ConfiguredService } from '@systole/machine/units/configured-services';
 import type { MissingSoftware } from '@systole/status/resilience/readiness';
 
 /** A lookup outside /etc/passwd starts a process, and may query a directory server. */
 const lookupEveryMs = 60_000;
 const lookupTimeoutMs = 2000;
-const exitNotFound = 2;
 
 export interface UserSources {
-  readonly readPasswd: () => Promise<string>;
+  readonly isLocal: (user: string) => boolean;
   /** False also if the lookup has failed, because that is no evidence. */
   readonly isUnknownToNss: (user: string) => Promise<boolean>;
 }
 
 const system: UserSources = {
-  readPasswd: () => readFile('/etc/passwd', 'utf8'),
+  isLocal: (user) => localUser(user) !== undefined,
   isUnknownToNss: (user) =>
-    runFile('getent', ['passwd', '--', user], { timeout: lookupTimeoutMs }).then(
+    findAccount('passwd', user, lookupTimeoutMs).then(
+      (account) => account === undefined,
       () => false,
-      (error: { readonly code?: unknown }) => error.code === exitNotFound,
     ),
 };
 
@@ -41,11 +39,9 @@ export class UserWatch {
   async check(services: readonly ConfiguredService[], units: Units, now: number): Promise<readonly MissingSoftware[]> {
     const byUser = Map.groupBy(services, (service) => userOf(service, units));
     byUser.delete('');
-    if (byUser.size === 0) return [];
-    const passwd = await this.#sources.readPasswd();
     const missing: MissingSoftware[] = [];
     for (const [user, own] of byUser)
-      if (userIds(user, passwd) === undefined && (await this.#isUnknown(user, now)))
+      if (!this.#sources.isLocal(user) && (await this.#isUnknown(user, now)))
         missing.push(...own.map(({ id }) => ({ what: `the user ${user}`, isUser: true as const, resource: id })));
     return missing;
   }

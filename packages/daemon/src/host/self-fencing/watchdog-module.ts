@@ -1,8 +1,7 @@
 /** Loads the watchdog's driver. `modules-load.d` is no alternative, because some distributions blacklist `softdog`. */
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { promisify } from 'node:util';
+import { runFile } from '@systole/machine/system/run-file';
 import type { DaemonConfiguration } from '../../configuration/configuration.ts';
 
 const modprobeTimeoutMs = 30_000;
@@ -22,7 +21,7 @@ export async function loadWatchdogModule({
   }
   const failure = `${watchdog} does not exist, and loading the kernel module ${watchdogModule}`;
   try {
-    await promisify(execFile)('modprobe', ['--', watchdogModule], { timeout: modprobeTimeoutMs });
+    await runFile('modprobe', ['--', watchdogModule], { timeout: modprobeTimeoutMs });
   } catch (error) {
     const { stderr = '', message } = error as Error & { readonly stderr?: string };
     const advice = "install the kernel's extra modules, or give the machine a watchdog device; containers have none";

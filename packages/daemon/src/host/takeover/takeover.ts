@@ -25,9 +25,6 @@ import { Keepalived } from './keepalived.ts';
 import type { Site } from './keepalived-rehearsal.ts';
 import { WatchedEntry } from './watched-entry.ts';
 
-/** Larger than any CIB. */
-const outputBytes = 256 * 1024 * 1024;
-
 /** The old cluster's units that may be enabled at boot. `sbd` is started by Corosync. */
 const atBoot = [...oldUnits, 'sbd', 'dlm'];
 
@@ -209,7 +206,7 @@ export class Takeover {
   async #save({ run, wasInMaintenance }: Extract<TakeoverAct, { type: 'save' }>): Promise<void> {
     const problem = (await stateOf('sbd')) === 'stopped' ? undefined : sbdStopProblem(textOf);
     if (problem !== undefined) throw new Error(`${problem.text}; ${problem.advice}`);
-    const { stdout } = await runFile('cibadmin', ['--query'], { timeout: programMs, maxBuffer: outputBytes });
+    const { stdout } = await runFile('cibadmin', ['--query'], { timeout: programMs });
     const file = join(this.#directory, 'cib.xml');
     await writeFile(file, stdout, { mode: 0o600, flush: true });
     for (const path of ['/etc/corosync/corosync.conf', ...sbdSettingsFiles])

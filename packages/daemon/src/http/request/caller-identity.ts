@@ -5,7 +5,7 @@
  */
 import type { Socket } from 'node:net';
 import { peerUid, type ReadUid } from '@systole/linux/native/socket-peer';
-import { clusterUser } from '@systole/linux/system/cluster-user';
+import { clusterUser } from '@systole/linux/system/accounts';
 import { runFile } from '@systole/machine/system/run-file';
 import type { Caller } from './backend.ts';
 

@@ -9,7 +9,7 @@ import {
   routes,
 } from '@systole/api';
 import { ok } from '@systole/kernel';
-import { clusterUser } from '@systole/linux/system/cluster-user';
+import { clusterUser } from '@systole/linux/system/accounts';
 import type { NodeRequest } from '@systole/node';
 import { type CallerAccess, describeRequest } from './caller-access.ts';
 import { type App, type AppContext, invalid, readJson, type Refusal, refuse } from './respond.ts';

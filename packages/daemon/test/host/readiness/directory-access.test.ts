@@ -7,7 +7,7 @@ import { DirectoryAccess } from '../../../src/host/readiness/directory-access.ts
 function machine(mode: number, uid = 0) {
   const state = { mode, isDenied: true, attempts: 0 };
   const access = new DirectoryAccess({
-    readPasswd: () => Promise.resolve('shop:x:900:900::/:/bin/sh'),
+    localUser: (name) => (name === 'shop' ? { id: 900, gid: 900 } : undefined),
     permissionsOf: (path) => Promise.resolve({ mode: path === '/srv' ? state.mode : 0o755, uid, gid: 0 }),
     isDenied: () => {
       state.attempts += 1;

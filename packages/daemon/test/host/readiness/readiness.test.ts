@@ -217,7 +217,7 @@ describe('the check of users', () => {
   test('asks a directory service once a minute, but notices a new local user immediately', async () => {
     const world = { passwd: '', isUnknown: false };
     const watch = new UserWatch({
-      readPasswd: () => Promise.resolve(world.passwd),
+      isLocal: (user) => world.passwd.includes(`${user}:`),
       isUnknownToNss: () => Promise.resolve(world.isUnknown),
     });
     const checkAt = (now: number) => watch.check([runAs('app')], new Map(), now);
