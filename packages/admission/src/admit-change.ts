@@ -19,6 +19,7 @@ import { type AgentLookup, changedPrimitives, parameterViolations } from './lint
 import { unknownMembers } from './lint/references.ts';
 import { addedViolations } from './lint/rules.ts';
 import { suspicious, type Violation } from './lint/violation.ts';
+import { storedMasks } from './masked-secrets.ts';
 import { removedMembers } from './removed-members.ts';
 import { bytesOf, growthOf, growthViolations, messageViolations } from './size.ts';
 import { ticketViolations } from './tickets.ts';
@@ -149,6 +150,7 @@ function ruleViolations(
   return [
     ...addedViolations(old, configuration),
     ...(source?.origin.type === 'service' ? [] : droppedDataNodes(old, configuration)),
+    ...storedMasks(old, configuration),
     ...byMetadata,
     ...(validate === undefined
       ? []

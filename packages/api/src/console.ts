@@ -63,6 +63,8 @@ export interface KnownHello {
   readonly may: ConsoleCeiling;
   /** Whether the session allows changes and the user has authenticated recently enough. */
   readonly mayDo: boolean;
+  /** The session comes from a read-only link. */
+  readonly isReadOnly?: true;
   /** When `mayDo` expires, in milliseconds since the Unix epoch. */
   readonly doUntil?: number;
   readonly nodes: readonly NodeConsole[];

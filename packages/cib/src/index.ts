@@ -65,8 +65,13 @@ export { isTemporary, temporaryConstraint } from './configuration/temporary-cons
 export * from './configuration/primitives.ts';
 export * from './changes/restart-checks.ts';
 export * from './configuration/rolling-restart.ts';
-export * from './acl/secrets.ts';
-export { withoutCredentials, withoutLoggedSecrets, withoutSecrets } from './acl/redaction.ts';
+export * from './secrets/command-line.ts';
+export * from './secrets/echoes.ts';
+export * from './secrets/kept.ts';
+export { hidden, type Mask, reveal, type Secret } from './secrets/secret.ts';
+export { maskCib, maskRecipient, maskSecrets, secretsIn } from './secrets/structure.ts';
+export { isSecretName, maskValue, maskVariable } from './secrets/values.ts';
+export { quotedWord } from './secrets/words.ts';
 export type { AttributeSet, DateExpression, Expression, Pair, Role, Rule } from './model/attributes.ts';
 export { dateUnits, valueLengthMax } from './model/attributes.ts';
 export { parseBoolean } from './model/boolean.ts';

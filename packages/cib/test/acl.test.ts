@@ -256,9 +256,20 @@ describe('permissions', () => {
 });
 
 describe('the CIB that a user can read', () => {
-  test('is complete with read access to everything', () => {
-    const cib = when(read(all));
+  test('is complete with write access to everything', () => {
+    const cib = when(write(all));
     expect(readableCib(cib, bob)).toEqual(cib);
+  });
+
+  test('has a secret only if the user may replace it', () => {
+    const passwordFor = (...permissions: readonly AclPermission[]) =>
+      web(readableCib(when(read(all), ...permissions), bob)).parameters[0]?.pairs.at(-1)?.value;
+    expect(passwordFor()).toBe('******');
+    expect(passwordFor(write(targetRole))).toBe('******');
+    expect(passwordFor(write({ reference: 'web' }), read({ reference: 'web-p-passwd' }))).toBe('hidden');
+    expect(passwordFor(write({ reference: 'web-p-passwd' }))).toBe('hidden');
+    const cib = when(read(all));
+    expect(JSON.stringify(readableCib(cib, bob))).toBe(JSON.stringify(cib).replace('"hidden"', '"******"'));
   });
 
   test('is empty without any permissions', () => {

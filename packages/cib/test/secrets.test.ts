@@ -1,5 +1,21 @@
 import { expect, test } from 'vitest';
-import { isSecretName, maskSecrets, maskValue, secretsIn, secretVariables, withoutValues } from '../src/index.ts';
+import { inspect } from 'node:util';
+import {
+  echoesIn,
+  importCib,
+  isSecretName,
+  maskCib,
+  maskCommandLine,
+  maskedCommand,
+  maskInPlace,
+  maskSecrets,
+  maskValue,
+  reveal,
+  secretsIn,
+  secretVariables,
+  withoutEchoes,
+  withoutLoggedSecrets,
+} from '../src/index.ts';
 
 test('names of secrets are recognized in their usual spellings', () => {
   const secret = ['passwd', 'smtp_pass', 'applicationKey', 'db_pwd', 'requirepass', 'pass', 'api-token', 'bindpw'];
@@ -13,6 +29,26 @@ test.each([
   ['dsn', 'postgres://anna:p@ss@db/shop', 'postgres://anna:******@db/shop'],
   ['options', 'user=anna,password=Zebra,vers=3', 'user=anna,password=******,vers=3'],
   ['url', 'http://db:8080/health', 'http://db:8080/health'],
+  ['url', 'http://db:8080/users/a@b', 'http://db:8080/users/a@b'],
+  ['url', 'https://abc@errors.example/1?sig=x&v=2', 'https://******@errors.example/1?sig=******&v=******'],
+  ['url', 'redis://:a/b&c@cache', 'redis://:******@cache'],
+  ['hypervisor', 'qemu+ssh://root@host/system', 'qemu+ssh://root@host/system'],
+  ['environment', `PORT=80 SK='a b'"'"'c' EMPTY=`, 'PORT=****** SK=****** EMPTY='],
+  ['environment', 'production', 'production'],
+  ['device', 'UUID=1234', 'UUID=1234'],
+  ['pcmk_host_map', 'N1=1 N2=2', 'N1=1 N2=2'],
+  ['pcmk_host_map', 'node-1:1;node-2:2', 'node-1:1;node-2:2'],
+  ['health-check', 'http://localhost/ status=200,401 contains=ok', 'http://localhost/ status=200,401 contains=ok'],
+  ['health-check', "curl -sf -H 'Sesame: a b' http://localhost/", "curl -sf -H 'Sesame: ******' http://localhost/"],
+  ['health-check', 'curl -sfHSesame:x --header=A:y localhost', 'curl -sfHSesame:****** --header=A:****** localhost'],
+  ['health-check', 'curl -u anna:x localhost', 'curl -u anna:****** localhost'],
+  ['health-check', "check_http -H web -k 'X-Auth: x'", "check_http -H web -k 'X-Auth: ******'"],
+  ['health-check', 'SK=x psql; B=y true', 'SK=****** psql; B=****** true'],
+  ['health-check', 'redis-cli -a x PING && ls -a /', 'redis-cli -a ****** PING && ls -a /'],
+  ['health-check', 'mysql -uroot -px -e select', 'mysql -uroot -p****** -e select'],
+  ['command', `sh -c 'env -i sk=x app --api-key y'`, `sh -c 'env -i sk=****** app --api-key ******'`],
+  ['run_opts', '-e SK=x --env=B=y -v /a:/b', '-e SK=****** --env=B=****** -v /a:/b'],
+  ['conninfo', "host=db password='a b'", 'host=db password=******'],
 ])('%s=%s is shown as %s', (name, value, shown) => {
   expect(maskValue(name, value)).toBe(shown);
 });
@@ -40,12 +76,14 @@ test('secrets are found by structure, however short they are', () => {
     ],
     recipients: [{ value: '******' }, { value: 'ops@example.com' }],
   });
-  expect(secretsIn(alert)).toEqual(['x', 'https://anna:Zebra@chat.example/?a=1&sig=2', 'Zebra']);
+  expect(echoesIn(alert).map(reveal)).toEqual(['x', 'https://anna:Zebra@chat.example/?a=1&sig=2', 'Zebra']);
 });
 
 test('a known secret is removed from text in its escaped forms too', () => {
   const text = 'a&b "c" | a&amp;b &quot;c&quot; | a&b \\"c\\" | a%26b%20%22c%22';
-  expect(withoutValues(text, ['a&b "c"'])).toBe('****** | ****** | ****** | ******');
+  expect(withoutEchoes(text, secretsIn({ name: 'passwd', value: 'a&b "c"' }))).toBe(
+    '****** | ****** | ****** | ******',
+  );
 });
 
 test.each([
@@ -59,5 +97,81 @@ test.each([
   ['LOG_LEVEL', 'error', []],
   ['DB_USER', 'webshop', []],
 ])('the secrets of the environment variable %s=%s', (name, value, secrets) => {
-  expect(secretVariables({ [name]: value }, 'webshop.service')).toEqual(secrets);
+  expect(secretVariables({ [name]: value }, 'webshop.service').map(reveal)).toEqual(secrets);
+});
+
+test('a secret prints as the mask', () => {
+  const [secret] = secretsIn({ name: 'passwd', value: 'Zebra' });
+  expect(`${String(secret)} ${JSON.stringify(secret)} ${inspect(secret)}`).not.toContain('Zebra');
+});
+
+test('a password that equals a visible word does not mask that word, which would reveal it', () => {
+  const pairs = [
+    { name: 'passwd', value: 'postgres' },
+    { name: 'token', value: 'Zebra' },
+    { name: 'state', value: '/run/postgres/a' },
+  ];
+  expect(withoutEchoes('postgres: Zebra is wrong', echoesIn(pairs))).toBe('postgres: ****** is wrong');
+});
+
+test('the values of an environment and of a header are masked where a program repeats them', () => {
+  const pairs = [
+    { name: 'environment', value: 'SK=sk_live_1 DIR=/var/lib/shop DSN=https://abc123@errors.example/1' },
+    { name: 'health-check', value: "curl -H 'Authorization: Bearer ey.J.x' localhost" },
+  ];
+  expect(withoutEchoes('sk_live_1 /var/lib/shop abc123 ey.J.x', echoesIn(pairs))).toBe(
+    '****** /var/lib/shop ****** ******',
+  );
+});
+
+test.each(['params passwd="Zebra a\\"Zebra" x=1', '{"api_key": "Zebra"}', 'AWS_ACCESS_KEY=Zebra', 'password: Zebra'])(
+  'a labelled secret is masked in the log line %s',
+  (line) => expect(withoutLoggedSecrets(line)).not.toContain('Zebra'),
+);
+
+test.each([
+  [
+    "configure|primitive|db|Dummy|params|passwd=k'9$ Horse|user=Horse",
+    'configure primitive db Dummy params passwd=****** user=Horse',
+  ],
+  ['configure|primitive|db|Dummy|params|$p:passwd=x', 'configure primitive db Dummy params $p:passwd=******'],
+  ['configure|set|db.passwd|x', 'configure set db.passwd ******'],
+  ['configure|set|token-server.port|80', 'configure set token-server.port 80'],
+  ['resource|param|app|set|environment|A=1 B=2', "resource param app set environment A='****** B=******'"],
+  ['resource|secret|db|set|other|x', 'resource secret db set other ******'],
+  ['configure|alert|a|systole:webhook|to|https://chat.example/x', 'configure alert a systole:webhook to ******'],
+  ['configure|xml|<nvpair name="passwd"|value="x"/>', 'configure xml ****** ******'],
+  [
+    'service|set|passwords|--env|A=b c|--env=D=e|--disk|n1=/dev/vdb',
+    'service set passwords --env A=****** --env=D=****** --disk n1=/dev/vdb',
+  ],
+  ['service|add|a|--check|SK=x curl -H A:b', "service add a --check SK='****** curl -H A:******'"],
+])('the command %s is recorded as %s', (words, recorded) => {
+  expect(maskedCommand(words.split('|'))).toBe(recorded);
+  expect(maskCommandLine(recorded)).toBe(recorded);
+});
+
+test('a line in an error message keeps its columns, even with an unclosed quote', () => {
+  expect(maskInPlace(`params x=1 passwd="a b" token='c d`)).toBe('params x=1 passwd=***** token=****');
+});
+
+test('a masked CIB has no private parameter, no container variable, and no digest that would confirm a guess', () => {
+  const record = (id: string, secure: string): string => `<lrm_resource id="${id}" class="ocf" provider="a" type="b">
+    <lrm_rsc_op id="${id}_last_0" operation="start" call-id="1" rc-code="0" op-status="0" interval="0"
+      op-digest="all-${id}" op-secure-params="${secure}" op-secure-digest="rest-${id}"/></lrm_resource>`;
+  const primitive = (
+    id: string,
+    name: string,
+    value: string,
+  ): string => `<primitive id="${id}" class="ocf" provider="a" type="b">
+    <instance_attributes id="${id}-p"><nvpair id="${id}-v" name="${name}" value="${value}"/></instance_attributes></primitive>`;
+  const imported = importCib(`<cib><configuration><resources>
+    ${primitive('db', 'sesame', 'Zebra')}${primitive('app', 'environment', 'A=Zebra')}${primitive('ip', 'sesame', 'plain')}
+    <bundle id="b"><docker image="i" options="-e A=Zebra"/></bundle></resources></configuration>
+    <status><node_state id="1" uname="n1"><lrm id="1"><lrm_resources>
+    ${record('db', ' sesame ')}${record('app', ' password ')}${record('ip', ' password ')}
+    </lrm_resources></lrm></node_state></status></cib>`);
+  if (!imported.ok) throw new Error(JSON.stringify(imported.error));
+  const kept = JSON.stringify(maskCib(imported.value.cib)).match(/Zebra|plain|(?:all|rest)-\w+/g);
+  expect(kept).toEqual(['plain', 'rest-db', 'all-ip', 'rest-ip']);
 });

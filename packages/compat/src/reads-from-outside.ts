@@ -46,7 +46,7 @@ function maskedConfiguration(configuration: Configuration, own: ReadonlySet<stri
     alerts: maskSecrets(configuration.alerts),
     resourceDefaults: maskSecrets(configuration.resourceDefaults),
     operationDefaults: maskSecrets(configuration.operationDefaults),
-    resources: withoutCredentials(configuration, resources),
+    resources: withoutDeviceParameters(configuration, resources),
   };
 }
 
@@ -55,7 +55,7 @@ const hasRun = ({ operations }: NodeState['history'][number]): boolean =>
   operations.some(({ operation, intervalMs }) => operation !== 'monitor' || intervalMs > 0);
 
 /** Masks every parameter of a fence device except `pcmk_*`, including those that it shares by reference. */
-function withoutCredentials(configuration: Configuration, resources: readonly Resource[]): readonly Resource[] {
+function withoutDeviceParameters(configuration: Configuration, resources: readonly Resource[]): readonly Resource[] {
   const templates = configuration.resources.filter(
     (resource) => resource.kind === 'template' && resource.agent.class === 'stonith',
   );

@@ -1,8 +1,9 @@
-import { emptyConfiguration, withoutSecrets } from '@systole/cib';
+import { emptyConfiguration } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { diffItems } from '../src/decision/diff.ts';
 import { cleanUp, manage, switchOn } from '../../language/src/edits/remedies.ts';
 import { fromConfiguration } from '../../language/src/model/items.ts';
+import { configured } from './support.ts';
 
 test('a diff marks a changed password without showing it', () => {
   const withPassword = (value: string) =>
@@ -10,12 +11,16 @@ test('a diff marks a changed password without showing it', () => {
   const lines = diffItems(withPassword('a b'), withPassword('c')).trimEnd().split('\n');
   expect(lines.filter((line) => line.includes('db_pass')).map((line) => line.replace(/ .*db_pass/, ''))).toEqual([
     '-=******',
-    '+=******',
+    '+=******NEW',
   ]);
 });
 
-test('a password that contains a space is fully redacted from a command', () => {
-  expect(withoutSecrets('params passwd=two Zebra4 op monitor', ['two Zebra4'])).toBe('params passwd=****** op monitor');
+test('a diff says which secrets are kept, and which are replaced', () => {
+  const items = (parameters: string) => fromConfiguration(configured(`primitive db Dummy params ${parameters}`));
+  const before = items('passwd=postgres token=one environment="A=1 B=2" user=postgres');
+  expect(diffItems(before, items('passwd=postgres token=postgres environment="A=1 B=1" user=postgres'))).toMatch(
+    /\+\s+params passwd=\*{6} token=\*{6}NEW environment="A=\*{6} B=\*{6}NEW" user=postgres\n/,
+  );
 });
 
 test('suggested commands quote names for the shell', () => {

@@ -2,14 +2,7 @@
  * Executes one operation: reads its secrets, locates and runs its agent (or asks the fencer, for a fence device) and
  * its health check, and interprets the result. `lrm.ts` applies the result to the resource.
  */
-import {
-  isRemoteAgent,
-  replicaMeta,
-  secretParameters,
-  withoutCredentials,
-  withoutLoggedSecrets,
-  withoutValues,
-} from '@systole/cib';
+import { isRemoteAgent, replicaMeta, secretParameters, withoutCredentials, withoutLoggedSecrets } from '@systole/cib';
 import { type AgentResult, invariant, later, type ProcessEnded } from '@systole/kernel';
 import {
   agentCommand,
@@ -489,7 +482,7 @@ export class Runner {
     const secrets = secretParameters({ ...parameters, 'health-check': checkTarget(run) ?? '' }, (name) =>
       names.has(name),
     );
-    const masked = (text: string): string => withoutCredentials(withoutValues(text, secrets));
+    const masked = (text: string): string => withoutCredentials(text, secrets);
     return {
       result: exitReason === undefined ? result : { ...result, exitReason: withoutLoggedSecrets(masked(exitReason)) },
       ended: { ...ended, stdout: masked(ended.stdout), stderr: masked(ended.stderr) },

@@ -2,7 +2,14 @@
  * Has Systole's own agents validate the parameters that a change gives them. An agent that rejects its parameters fails
  * on every node, so a typo would stop the service. Other agents are not asked: many check the machine, or have side effects.
  */
-import { type AttributeSet, type Configuration, type Resource, resourcesWithin } from '@systole/cib';
+import {
+  type AttributeSet,
+  type Configuration,
+  type Resource,
+  resourcesWithin,
+  secretParameters,
+  withoutCredentials,
+} from '@systole/cib';
 import { formatAgentName, type Validation, type Verdict } from '@systole/ra';
 import { changedPrimitives } from './parameters.ts';
 import { suspicious, type Violation, warning } from './violation.ts';
@@ -82,7 +89,8 @@ export function rejectedParameters(changes: readonly ParameterChange[], validate
       if (verdict.type !== 'rejected') continue;
       const agent = formatAgentName(validation.agent);
       const violation = !isStopped && earlier.every((one) => validate(one).type === 'accepted') ? suspicious : warning;
-      const text = `${id}: ${agent} rejects this configuration: ${verdict.reason}`;
+      const reason = withoutCredentials(verdict.reason, secretParameters(validation.parameters));
+      const text = `${id}: ${agent} rejects this configuration: ${reason}`;
       const parameter = blamed(verdict.reason, validation, earlier[0]);
       return [{ ...violation(id, text, `correct it; see systole ra info ${agent}`), parameter }];
     }

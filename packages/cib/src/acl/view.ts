@@ -3,7 +3,7 @@
  * only its kind, id, agent and that part.
  *
  * A part without its own id cannot be distinguished from its siblings, so it is shown only if its whole object is
- * readable.
+ * readable. A secret is masked unless the user may replace it.
  */
 import { defined } from '@systole/kernel';
 import type { AttributeSet } from '../model/attributes.ts';
@@ -11,6 +11,7 @@ import type { Cib } from '../model/cib.ts';
 import type { Configuration, ConfiguredNode } from '../model/configuration.ts';
 import type { Group, Operation, Primitive, Resource, Template } from '../model/resources.ts';
 import type { NodeState } from '../model/status.ts';
+import { maskCib } from '../secrets/structure.ts';
 import { treeOf } from '../xml/export.ts';
 import type { Output } from '../xml/writer.ts';
 import { type AclUser, mentions, permissionsOf, type Rights, rightsIn, rolesOf } from './rights.ts';
@@ -20,7 +21,7 @@ export function readableCib(cib: Cib, user: AclUser, acls = cib.configuration.ac
   const root = treeOf(cib);
   const rights = rightsIn(root, permissionsOf(acls, rolesOf(acls, user)));
   const view = new View(root, rights);
-  return {
+  const readable = {
     ...cib,
     configuration: view.configuration(cib.configuration),
     status: {
@@ -28,6 +29,7 @@ export function readableCib(cib: Cib, user: AclUser, acls = cib.configuration.ac
       tickets: cib.status.tickets.filter(({ id }) => view.isStatusReadable('ticket_state', id)),
     },
   };
+  return maskCib(readable, { isExempt: view.mayReplace, status: cib.status });
 }
 
 interface ResourceParts {
@@ -127,11 +129,17 @@ class View {
     return this.#isReadable(element) && (element.children ?? []).every((child) => this.#isAllReadable(child));
   }
 
+  #isAllWritable(element: Output): boolean {
+    const children = element.children ?? [];
+    return this.#rights.get(element)?.write === true && children.every((child) => this.#isAllWritable(child));
+  }
+
   #test(id: string | undefined, test: (element: Output) => boolean): boolean {
     const elements = id === undefined ? undefined : this.#byId.get(id);
     return elements !== undefined && elements.every(test);
   }
 
+  readonly mayReplace = (id: string): boolean => this.#test(id, (element) => this.#isAllWritable(element));
   readonly #isOwn = (id: string | undefined): boolean => this.#test(id, (element) => this.#isReadable(element));
   readonly #isWhole = (id: string | undefined): boolean => this.#test(id, (element) => this.#isAllReadable(element));
   readonly #holds = (id: string | undefined): boolean => this.#test(id, (element) => this.#hasReadable(element));

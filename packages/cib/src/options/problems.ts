@@ -1,4 +1,5 @@
 /** Lists every option value of a configuration that is invalid, misspelt or without effect. */
+import { maskValue } from '../secrets/values.ts';
 import { type Diagnostic, nearest } from '@systole/kernel';
 import type { AttributeSet } from '../model/attributes.ts';
 import type { Configuration } from '../model/configuration.ts';
@@ -148,7 +149,9 @@ function checkEntries(table: OptionTable, entries: readonly Entry[], owner: Owne
       } as const;
       return [problemAt(owner, 'unsupported', name, name, problem)];
     }
-    return parsed.problem === undefined ? [] : [problemAt(owner, 'value', name, `${name}=${value}`, parsed.problem)];
+    return parsed.problem === undefined
+      ? []
+      : [problemAt(owner, 'value', name, `${name}=${maskValue(name, value)}`, parsed.problem)];
   });
 }
 

@@ -1,7 +1,7 @@
 /** Stores the interactive shell's command history in a per-user file. */
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { isSecretName } from '@systole/cib';
+import { isSecretName, maskCommandLine } from '@systole/cib';
 import { ignoringCodes } from '@systole/kernel';
 import { userDirectory } from '../shell/shadow-copies.ts';
 
@@ -26,7 +26,9 @@ export function readHistory(): string[] {
 
 /** Appends a line to the history, unless it may contain a secret or a URL (which can be one). */
 export function remember(line: string): void {
-  if (line.trim() === '' || /passw|secret|:\/\//i.test(line) || line.split(/[\s="']/).some(isSecretName)) return;
+  // The line may be mistyped, so its secrets are not always in their places.
+  const isSuspect = /passw|secret|:\/\/|systole[\w-]*1\./i.test(line) || line.split(/[\s="']/).some(isSecretName);
+  if (line.trim() === '' || isSuspect || maskCommandLine(line) !== line) return;
   ignoringCodes(unusable, () => {
     mkdirSync(userDirectory(), { recursive: true, mode: 0o700 });
     appendFileSync(historyFile(), `${line}\n`, { mode: 0o600 });

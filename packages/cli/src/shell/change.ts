@@ -8,10 +8,9 @@ import {
   diff,
   isEqual,
   type Json,
-  secretsIn,
+  maskCommandLine,
   type ServiceOrigin,
   unconditionalValues,
-  withoutSecrets,
   withQuorum,
 } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
@@ -136,7 +135,8 @@ export async function commit(
   }
   // A copy may be incomplete for a while; the daemon decides when it is committed.
   if (context.copy !== undefined) printWarnings(context, await admitLocally(before, after, 'import'));
-  const redacted = withoutSecrets(command, secretsIn(after.configuration)).slice(0, COMMAND_CHARACTERS);
+  // The daemon masks what it receives, and `findOut` must recognize the result, even if a mask was cut.
+  const redacted = maskCommandLine(maskCommandLine(command).slice(0, COMMAND_CHARACTERS));
   let text: string;
   try {
     const answer = await context.client.change(change, {

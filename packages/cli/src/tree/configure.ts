@@ -36,9 +36,7 @@ export const configure: Level = {
       summary: 'show all or part of the configuration',
       safety: 'read-only',
       usage: ['[xml|json] [ID|type:KIND|tag:NAME|related:ID|changed …] [obscure:PATTERN] [--from-xml FILE]'],
-      details:
-        'On a terminal, the values of parameters that look like secrets (such as passw*) or match obscure:PATTERN ' +
-        'are masked.',
+      details: 'On a terminal, secrets and the values of parameters that match obscure:PATTERN are masked.',
       options: showOptions,
       arguments: [any('ID', 'selection')],
       isRaw: true,

@@ -139,9 +139,11 @@ function Account({ hello, signOut }: Omit<Props, 'route'>): JSX.Element {
         <button type="button" class="button" onClick={() => leave(false)}>
           Sign out
         </button>
-        <button type="button" class="button" onClick={() => leave(true)}>
-          Sign out everywhere
-        </button>
+        {hello.isReadOnly !== true && (
+          <button type="button" class="button" onClick={() => leave(true)}>
+            Sign out everywhere
+          </button>
+        )}
         {error !== undefined && <ErrorMessage text={`other browsers may still be signed in: ${error}`} />}
         <p class="muted">Systole {hello.release}</p>
       </div>

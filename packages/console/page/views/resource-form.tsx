@@ -9,6 +9,9 @@ import { CheckedForm, useCheck } from './checked-form.tsx';
 /** If an agent has more parameters than this, optional ones that are not set start folded. */
 const unfoldedMax = 6;
 
+/** What the daemon sends for a secret. Its field starts empty, so that the secret is either kept or replaced as a whole. */
+const mask = '******';
+
 interface Props {
   readonly label: string;
   readonly form: AgentForm;
@@ -31,6 +34,7 @@ export function ResourceForm({ label, form, before, linesOf }: Props): JSX.Eleme
     <Parameter
       key={field.name}
       field={field}
+      stored={old.get(field.name) ?? ''}
       value={typed.get(field.name) ?? ''}
       error={findings.find(({ parameter }) => parameter === field.name)?.text}
       onChange={(value) => setValues({ ...values, parameters: [...typed.set(field.name, value)] })}
@@ -92,12 +96,14 @@ const unknownField = (name: string): ParameterField => ({
 
 interface Field {
   readonly field: ParameterField;
+  /** The value in the configuration, with its secrets masked. */
+  readonly stored: string;
   readonly value: string;
   readonly error: string | undefined;
   readonly onChange: (value: string) => void;
 }
 
-function Parameter({ field, value, error, onChange }: Field): JSX.Element {
+function Parameter({ field, stored, value, error, onChange }: Field): JSX.Element {
   const id = useId();
   const common = {
     id,
@@ -120,6 +126,20 @@ function Parameter({ field, value, error, onChange }: Field): JSX.Element {
             </option>
           ))}
         </select>
+      ) : stored === mask ? (
+        <>
+          <input
+            {...common}
+            type="password"
+            autocomplete="new-password"
+            placeholder={value === '' ? 'removed' : 'unchanged'}
+            value={value === mask ? '' : value}
+            onInput={({ currentTarget }) => onChange(currentTarget.value === '' ? mask : currentTarget.value)}
+          />
+          <button type="button" class="button" onClick={() => onChange(value === '' ? mask : '')}>
+            {value === '' ? 'Keep' : 'Remove'} {field.name}
+          </button>
+        </>
       ) : field.isSecret ? (
         <input {...common} type="password" autocomplete="new-password" />
       ) : (

@@ -197,16 +197,64 @@ describe('a draft', () => {
     const page = new Page();
     const define = (params: string) => ({ lines: [`configure primitive db ocf:systole:dummy params ${params}`] });
     await page.does(define('passwd=postgres state=/run/postgres/a'));
-    await page.does(define('passwd=****** state=/run/******/a fake=1'));
-    expect(JSON.stringify(page.one.node.cib.configuration)).toContain('/run/postgres/a');
-    expect(JSON.stringify(await page.get(consoleRoutes.configuration))).not.toContain('postgres');
+    await page.does(define('passwd=****** state=/run/postgres/a fake=1'));
+    expect(JSON.stringify(page.one.node.cib.configuration)).toContain('"value":"postgres"');
+    expect(JSON.stringify(await page.get(consoleRoutes.configuration))).toContain(
+      'passwd=****** state=\\"/run/postgres/a',
+    );
     for (const draft of [
-      define('passwd=****** state=/run/******/b'),
+      define('passwd=*****'),
+      define('passwd=******x'),
+      define('passwd=****** token=******'),
       { lines: ['configure alert a systole:webhook to ******'] },
     ])
       expect((await page.post(consoleRoutes.plan, draft)).status).toBe(400);
     const { body } = await page.post<Plan>(consoleRoutes.plan, { lines: ["resource param db set passwd 'two words'"] });
     expect(body.command).toBe('systole resource param db set passwd ******');
+  });
+
+  test('changes one variable, and keeps the masked ones and a masked webhook', async () => {
+    const page = new Page();
+    const define = (environment: string, to: string) => ({
+      lines: [
+        `configure primitive a ocf:systole:dummy meta env="${environment}"`,
+        `configure alert b systole:webhook to ${to}`,
+      ],
+    });
+    await page.does(define("A='one 1' B=two", 'https://chat.example/x'));
+    await page.does(define('A=****** B=three', '******'));
+    expect(JSON.stringify(page.one.node.cib.configuration)).toMatch(/A='one 1' B=three.*https:\/\/chat.example\/x/);
+  });
+
+  test('shows no part of a quoted password in its command, or in the history', async () => {
+    const page = new Page();
+    const draft = { lines: [`configure primitive db ocf:systole:dummy params passwd="k'9"'$'"Horse"`] };
+    const { body } = await page.post<Plan>(consoleRoutes.plan, draft);
+    expect(body.command).toBe('systole configure primitive db ocf:systole:dummy params passwd=******');
+    await page.does(draft);
+    expect(JSON.stringify([body, await page.get(consoleRoutes.changes)])).not.toContain('Horse');
+  });
+
+  test('conflicts with another change of the same secret, but not of another one', async () => {
+    const page = new Page();
+    const set = (name: string, value: string) => ({ lines: [`resource param db set ${name} ${value}`] });
+    await page.does({ lines: ['configure primitive db ocf:systole:dummy params passwd=first token=first'] });
+    const statusAfter = async (other: object, draft: object): Promise<number> => {
+      const { shown } = (await page.post<Plan>(consoleRoutes.plan, draft)).body;
+      await page.does(other);
+      return (await page.post(consoleRoutes.do, { draft, shown })).status;
+    };
+    expect(await statusAfter(set('passwd', 'of-anna'), set('passwd', 'of-bob'))).toBe(409);
+    expect(await statusAfter(set('token', 'of-anna'), set('passwd', 'of-bob'))).toBe(200);
+  });
+
+  test('does not confirm the guess of a read-only session', async () => {
+    const page = new Page();
+    await page.does({ lines: ['configure primitive db ocf:systole:dummy params passwd=right'] });
+    page.rights = { may: 'configure', isReadOnly: true };
+    const guess = (value: string) =>
+      page.post(consoleRoutes.plan, { lines: [`resource param db set passwd ${value}`] });
+    expect(await guess('right')).toEqual({ ...(await guess('wrong')), status: 403 });
   });
 
   test("is validated against the agent's metadata, which also defines its form", async () => {

@@ -189,6 +189,21 @@ describe('a session token', () => {
     expect(await known(await signedIn())).toMatchObject({ user: 'bob' });
   });
 
+  test('from a read-only link can end only itself', async () => {
+    const [full, wall, guest] = [
+      await signedIn(),
+      await signedIn('bob', { look: true }),
+      await signedIn('bob', { look: true }),
+    ];
+    expect((await ask(consoleRoutes.signOut, guest, { everywhere: true })).status).toBe(403);
+    expect((await ask(consoleRoutes.signOut, guest, {})).status).toBe(200);
+    expect([await known(full), await known(wall), await known(guest)]).toMatchObject([
+      { mayDo: true },
+      { isReadOnly: true },
+      undefined,
+    ]);
+  });
+
   test('can be revoked from the shell by its user or an administrator, which also closes its stream', async () => {
     await withRoles();
     const [bob, carol] = [await signedIn(), await signedIn('carol')];

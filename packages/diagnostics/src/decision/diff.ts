@@ -1,30 +1,32 @@
 /** Compares two configurations statement by statement. */
-import { hidden, isEqual, type Json, maskSecrets } from '@systole/cib';
+import { changedPlaces, hidden, isEqual, type Json, type Mask, maskSecrets } from '@systole/cib';
 import { byKey, type Item, wordOf } from '@systole/language/model/items';
 import { printItems } from '@systole/language/print/print';
 
 /**
  * Returns a diff with `-` for removed and `+` for added lines, omitting unchanged statements; empty if there are no
- * differences. Secrets are masked, but a line in which only a secret changed is still marked.
+ * differences. Secrets are masked, and one that replaces another is shown as `******NEW`.
  */
 export function diffItems(before: readonly Item[], after: readonly Item[]): string {
   const old = byKey(before);
   const now = byKey(after);
   const lines: string[] = [];
-  const numbers = new Map<string, number>();
-  const placeholder = (secret: string): string => {
-    if (!numbers.has(secret)) numbers.set(secret, numbers.size);
-    return `MASKED_SECRET_${numbers.get(secret)}_`;
-  };
-  const print = (item: Item, all: readonly Item[]): string => printItems([maskSecrets(item, placeholder)], all);
+  const print = (item: Item, all: readonly Item[], mask?: Mask): string => printItems([maskSecrets(item, mask)], all);
   for (const [key, item] of old) {
     const next = now.get(key);
     if (next === undefined) lines.push(...prefixed('-', print(item, before)));
     else if (JSON.stringify(next.value) !== JSON.stringify(item.value))
-      lines.push(...changed(print(item, before), print(next, after)));
+      lines.push(...changed(print(item, before), print(next, after, markingReplaced(item, next))));
   }
   for (const [key, item] of now) if (!old.has(key)) lines.push(...prefixed('+', print(item, after)));
-  return lines.length === 0 ? '' : `${lines.join('\n').replaceAll(/MASKED_SECRET_\d+_/g, hidden)}\n`;
+  return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
+}
+
+/** Marks the secrets of `after` that `before` does not have in the same place. */
+function markingReplaced(before: Item, after: Item): Mask {
+  const replaced = new Set(changedPlaces(after, before));
+  let index = -1;
+  return () => (replaced.has((index += 1)) ? `${hidden}NEW` : hidden);
 }
 
 export interface StatementChange {

@@ -1,7 +1,7 @@
 /** Data for the console's resource forms: an agent's parameters and a resource's current values. */
 import type { Validate } from '@systole/admission/lint/own-agents';
 import type { AgentForm, PrimitiveValues } from '@systole/api';
-import { hidden, isSecretName, withoutSecrets } from '@systole/cib';
+import { isSecretName, maskValue } from '@systole/cib';
 import { formatDuration, type Result, SystoleError } from '@systole/kernel';
 import type { Item } from '@systole/language/model/items';
 import { readValues } from '@systole/language/model/values';
@@ -50,7 +50,7 @@ export function agentForm(agents: AgentCatalog, agent: string): AgentForm {
 /**
  * Returns undefined if a form cannot represent the resource, because its values come from a template, rule or id-ref.
  */
-export function primitiveValues(item: Item, secrets: readonly string[]): PrimitiveValues | undefined {
+export function primitiveValues(item: Item): PrimitiveValues | undefined {
   if (item.kind !== 'primitive' || item.value.agent === undefined) return undefined;
   const { agent, parameters, operations } = item.value;
   const isPlain = parameters.every(
@@ -60,10 +60,7 @@ export function primitiveValues(item: Item, secrets: readonly string[]): Primiti
   if (!isPlain) return undefined;
   return {
     agent: formatAgentName(agent),
-    parameters: [...readValues(item, 'parameters')].map(([name, value]) => [
-      name,
-      isSecretName(name) ? hidden : withoutSecrets(value, secrets),
-    ]),
+    parameters: [...readValues(item, 'parameters')].map(([name, value]) => [name, maskValue(name, value)]),
     operations: operations.list.map(({ name, interval = '0', timeout = '' }) => ({ name, interval, timeout })),
   };
 }

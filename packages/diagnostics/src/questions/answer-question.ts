@@ -4,7 +4,7 @@
  */
 import type { LintFacts } from '@systole/admission/lint/lint';
 import type { AgentForm, AgentNames, ConfigurationText, Draft, Why } from '@systole/api';
-import { type AclUser, type Cib, type Configuration, secretsIn, withoutSecrets } from '@systole/cib';
+import { type AclUser, type Cib, type Configuration, maskSecrets } from '@systole/cib';
 import { defined, type ErrorCode, SystoleError } from '@systole/kernel';
 import type { OperationStatus } from '@systole/language/edits/operation';
 import { FENCING, fromConfiguration, kindWords } from '@systole/language/model/items';
@@ -86,21 +86,19 @@ function answer(question: Question, cib: Cib, present: Present, agents: AgentCat
       return question.name === undefined ? { names: agents.names() } : agentForm(agents, question.name);
     case 'difference': {
       const { before, after } = question;
-      const difference = diffItems(fromConfiguration(before), fromConfiguration(after));
-      return withoutSecrets(difference, [...secretsIn(before), ...secretsIn(after)]);
+      return diffItems(fromConfiguration(before), fromConfiguration(after));
     }
     case 'nodeLoss':
     case 'settle':
       return predict(question, cib, present);
     case 'print': {
-      const items = fromConfiguration(cib.configuration);
-      const secrets = secretsIn(cib.configuration);
+      const items = fromConfiguration(maskSecrets(cib.configuration));
       return items.map((item) => {
-        const values = primitiveValues(item, secrets);
+        const values = primitiveValues(item);
         return {
           id: item.kind === 'fencing' ? FENCING : item.id,
           kind: kindWords[item.kind],
-          text: withoutSecrets(printItems([item], items).trimEnd(), secrets),
+          text: printItems([item], items).trimEnd(),
           ...defined({ values }),
         };
       });

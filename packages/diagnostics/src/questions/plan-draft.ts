@@ -14,13 +14,10 @@ import {
   type Cib,
   type Configuration,
   diff,
-  hidden,
   pendingOperations,
   policyInput,
   readableCib,
   resourceIdOf,
-  secretsIn,
-  withoutSecrets,
 } from '@systole/cib';
 import { defined, sh, SystoleError } from '@systole/kernel';
 import { type CleanUpTarget, cleanUpTargets } from '@systole/language/edits/clean-up';
@@ -34,8 +31,7 @@ import {
   withAttributeUpdate,
 } from '@systole/language/edits/operation';
 import { commandOf, effectOf } from '@systole/language/edits/remedies';
-import { fromConfiguration, type Item, keyOf, toConfiguration } from '@systole/language/model/items';
-import { mapSets } from '@systole/language/model/walk';
+import { fromConfiguration } from '@systole/language/model/items';
 import { type Change as PlannedChange, explain, inject, readClusterState, schedule } from '@systole/pe';
 import { type AgentDescription, formatAgentName } from '@systole/ra';
 import { diffItems } from '../decision/diff.ts';
@@ -44,6 +40,7 @@ import { settled } from '../decision/stranded-services.ts';
 import { isOutOfSync, soleCopiesLost } from '../findings/replicas.ts';
 import type { AgentCatalog } from './agent-forms.ts';
 import { refusalOfBrokenPromotion, rowsIn } from './broken-promotions.ts';
+import { keepingSecrets, maskedLine, replacedIn } from './draft-secrets.ts';
 
 export interface PlanInput {
   readonly cib: Cib;
@@ -60,7 +57,7 @@ export interface PlanInput {
 
 export interface DraftPlan {
   readonly plan: Omit<Plan, 'shown' | 'refusal'>;
-  /** A fingerprint: plans with the same value make the same change and interrupt the same resources. */
+  /** A fingerprint: plans with the same value make the same change and interrupt the same resources. It contains secrets. */
   readonly sameness: string;
   /** Absent if the configuration does not change. */
   readonly change?: Change;
@@ -69,6 +66,8 @@ export interface DraftPlan {
   readonly refusal?: string;
   /** The first part of the change that needs the `configure` permission instead of `operate`. */
   readonly beyondOperating?: string;
+  /** Whether the draft contains a secret. Its plan shows whether that equals the stored one. */
+  readonly entersSecret?: boolean;
 }
 
 /** @throws SystoleError, LanguageProblem or LanguageProblems if the draft is invalid. */
@@ -90,14 +89,12 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
   // Never run the policy engine on an invalid configuration. Missing and rejected parameters are shown in the form instead.
   if (refusal !== undefined && admission.errors.some(({ parameter }) => parameter === undefined))
     throw new SystoleError(refusal.code, refusal.message, { details: refusal.details });
-  const secrets = [...secretsIn(cib.configuration), ...secretsIn(configuration)];
   const readable = (whole: Configuration): Configuration =>
     reader === undefined
       ? whole
       : readableCib({ ...cib, configuration: whole }, reader, cib.configuration.acls).configuration;
   const [seen, seenAfter] = [readable(cib.configuration), readable(configuration)];
-  const differenceTo = (other: Configuration): string =>
-    withoutSecrets(diffItems(fromConfiguration(seen), fromConfiguration(other)), secrets);
+  const differenceTo = (other: Configuration): string => diffItems(fromConfiguration(seen), fromConfiguration(other));
   const difference = differenceTo(seenAfter);
   const steps = stepsOf(cib, after, present, isRestart(draft));
   const change = configuration === cib.configuration ? undefined : diff(cib, { ...cib, configuration });
@@ -108,7 +105,7 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
     plan: {
       base: `${adminEpoch}.${epoch}.${updates}`,
       difference,
-      command: withoutSecrets(commandOf(draft), secrets),
+      command: commandOf('lines' in draft ? { lines: draft.lines.map(maskedLine) } : draft),
       ...('act' in draft ? { effect: effectOf(draft) } : {}),
       asks: name === undefined ? 'yes' : 'name',
       ...defined({ name }),
@@ -118,18 +115,21 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
         ...(agents === undefined || beyond === undefined ? [] : timeoutFindings(seen, seenAfter, agents)),
         ...(reader === undefined && steps.length > 0 ? soleCopyWarnings(cib, after, present) : []),
         ...newFindings(cib.configuration, configuration, present.now, { ...facts, timeZone: present.timeZone }),
-      ].map((finding) => ({ ...finding, text: withoutSecrets(finding.text, secrets) })),
+      ],
       steps,
       ...temporaryOf(cib.configuration, configuration, input.status),
     },
     sameness: JSON.stringify([
       draft,
       attributes,
+      // The diff does not show that another user has replaced the same secret in the meantime.
+      replacedIn(cib.configuration, configuration),
       // An expiry relative to now differs between otherwise identical plans, so compute it from a fixed time.
       isDated(difference) ? differenceTo(readable(outcomeOf(draft, input, 0).after.configuration)) : difference,
       steps.filter(({ disturbs, isAnyway }) => disturbs && !isAnyway).map(({ text }) => text),
     ]),
     attributes,
+    entersSecret: 'lines' in draft && draft.lines.some((line) => maskedLine(line) !== line),
     ...(change === undefined || change.edits.length === 0 ? {} : { change }),
     ...defined({ refusal: admission.errors[0]?.text ?? refusalOfBrokenPromotion(cib, after, present) }),
     ...defined({ beyondOperating: beyond }),
@@ -196,7 +196,7 @@ function outcomeOf(
   if (!('lines' in draft)) return { after: afterAction(draft, input), attributes: [] };
   const { cib, status } = input;
   const { draft: edited, attributes } = editByLines(cib, draft.lines, factsOf(status, now));
-  const configuration = withKnownSecrets(cib.configuration, edited.finish());
+  const configuration = keepingSecrets(cib.configuration, edited.finish());
   return { after: attributes.reduce(withAttributeUpdate, { ...cib, configuration }), attributes };
 }
 
@@ -316,48 +316,4 @@ function harmed(draft: Draft, cib: Cib, after: Configuration, { now, timeZone }:
   if (removed.length === 0) return undefined;
   const { instances } = readClusterState(policyInput(cib, 'recorded'), { now, timeZone });
   return removed.find(({ id }) => instances.some((one) => one.configId === id && one.activeNodes.length > 0))?.id;
-}
-
-/** Replaces each `******` with the parameter's current value, because the user was shown only the masked text. */
-function withKnownSecrets(before: Configuration, after: Configuration): Configuration {
-  if (!JSON.stringify(after).includes(hidden)) return after;
-  const secrets = secretsIn(before);
-  const known = new Map(fromConfiguration(before).map((item) => [keyOf(item.kind, item.id), valuesOf(item)]));
-  const items = fromConfiguration(after).map((item) =>
-    mapSets(item, (set, kind, owner) => ({
-      ...set,
-      pairs: set.pairs.map((pair) => {
-        if (pair.value?.includes(hidden) !== true) return pair;
-        const value = known.get(keyOf(item.kind, item.id))?.get(`${kind} ${owner} ${pair.name}`);
-        if (value !== undefined && [hidden, value, withoutSecrets(value, secrets)].includes(pair.value))
-          return { ...pair, value };
-        if (value !== undefined)
-          throw new SystoleError(
-            'invalid',
-            `part of ${pair.name ?? 'a value'} of ${item.id} is masked; enter the complete value, without ${hidden}`,
-          );
-        throw new SystoleError(
-          'invalid',
-          `${item.id} has no existing ${pair.name ?? 'value'} for ${hidden} to keep; enter the value`,
-        );
-      }),
-    })),
-  );
-  const restored = toConfiguration(items, after);
-  const count = (configuration: Configuration): number => JSON.stringify(configuration).split(hidden).length;
-  if (count(restored) > count(before))
-    throw new SystoleError(
-      'invalid',
-      `${hidden} is only allowed as the value of a parameter; replace it with the actual text`,
-    );
-  return restored;
-}
-
-function valuesOf(item: Item): ReadonlyMap<string, string> {
-  const values = new Map<string, string>();
-  mapSets(item, (set, kind, owner) => {
-    for (const { name, value } of set.pairs) if (value !== undefined) values.set(`${kind} ${owner} ${name}`, value);
-    return set;
-  });
-  return values;
 }

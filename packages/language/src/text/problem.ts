@@ -1,6 +1,6 @@
 /** Errors in configuration text, with their exact position and a hint. */
 
-import { maskValue } from '@systole/cib';
+import { maskInPlace } from '@systole/cib';
 
 /** A span of source text. Lines and columns start at 1, and columns count UTF-16 code units. */
 export interface Place {
@@ -55,15 +55,9 @@ export function formatProblem(problem: LanguageProblem): string {
   const start = Math.max(0, Math.min(place.column - 1 - WINDOW / 2, place.text.length - WINDOW));
   // Replace control and zero-width characters with spaces, so that the caret lines up and the terminal interprets
   // nothing.
-  const shown = masked(place.text)
+  const shown = maskInPlace(place.text)
     .slice(start, start + WINDOW)
     .replace(/[\p{Cc}\u00ad\u200b\u2060\ufeff]/gu, ' ');
   const mark = ' '.repeat(place.column - 1 - start) + '^'.repeat(Math.max(1, Math.min(place.length, WINDOW)));
   return `${where}: error: ${problem.message}\n  ${shown}\n  ${mark}${hint}`;
 }
-
-/** Masks the secrets in a line that may be malformed, keeping its length so that the caret lines up. */
-const masked = (line: string): string =>
-  line.replaceAll(/([\w.-]{1,256})=("(?:[^"\\]|\\.)*"?|'[^']*'?|\S+)/g, (_, name: string, value: string) => {
-    return `${name}=${maskValue(name, value, (secret) => '*'.repeat(secret.length))}`;
-  });

@@ -7,8 +7,9 @@ const safe = /^[\p{L}\p{N}_.,:;/@%+=~^!?*$#&<>|-]+$/u;
 /** Characters that other parsers of this language would misread without quotes. */
 const wantsQuotes = /[;/*?<>|&$!~#]/;
 
-/** Quotes a single word if necessary. */
-export const quote = (text: string): string => (safe.test(text) && !wantsQuotes.test(text) ? text : inQuotes(text));
+/** Quotes a single word if necessary. The mask of a secret needs no quotes. */
+export const quote = (text: string): string =>
+  safe.test(text) && !wantsQuotes.test(text.replace(/^\*{6}/, '')) ? text : inQuotes(text);
 
 export const inQuotes = (text: string): string => `"${text.replace(/["\\]/g, (character) => `\\${character}`)}"`;
 

@@ -1,5 +1,12 @@
 /** Compares the digests in an operation's record with the parameters that the operation would have now. */
-import { compareVersionTexts, digestOf, digestWithout, operationDigest, type OperationRecord } from '@systole/cib';
+import {
+  compareVersionTexts,
+  digestOf,
+  digestWithout,
+  hidden,
+  operationDigest,
+  type OperationRecord,
+} from '@systole/cib';
 import type { Context, RuleNode } from './context.ts';
 import type { PrimitiveDefinition } from './definition.ts';
 import { findOperation, type OperationName, resolveOperation } from './operations.ts';
@@ -60,7 +67,10 @@ export function changeSince(
   if (record.digest === operationDigest(parameters, recurring)) return undefined;
   // Our executor hashes only what it passes on.
   if (record.digest === operationDigest(passable(parameters), recurring)) return undefined;
-  if (comparison.mayBeMasked && matchesWithoutSecrets(record, parameters, recurring)) return undefined;
+  // Masking a secret removes the digests that cover it.
+  const isMasked = record.digest === undefined && Object.values(parameters).some((value) => value.includes(hidden));
+  if (isMasked && record.secureDigest === undefined) return undefined;
+  if ((isMasked || comparison.mayBeMasked) && matchesWithoutSecrets(record, parameters, recurring)) return undefined;
   // A reload does not receive the parameters of other operations.
   if (record.restartDigest === undefined || Object.keys(own ?? {}).length > 0) return 'restart';
   const fixed = new Set(record.forceRestart?.split(' ') ?? Object.keys(parameters));

@@ -15,7 +15,6 @@ import {
   resourcesWithin,
   type ServiceParts,
   unconditionalValues,
-  withoutCredentials,
 } from '@systole/cib';
 import { type Program, programOf } from '@systole/diagnostics/findings/programs';
 import { defined, formatDuration } from '@systole/kernel';
@@ -193,13 +192,10 @@ export function withoutSecretSettings(settings: Settings): Settings {
   const { programs, check, standbyCheck, environment } = settings;
   return {
     ...settings,
-    programs: programs.map(({ kind, value }) => ({ kind, value: withoutCredentials(value) })),
-    check: check && withoutCredentials(check),
-    standbyCheck: standbyCheck && withoutCredentials(standbyCheck),
-    environment: environment.map((word) => {
-      const name = variableName(word);
-      return `${name}=${maskValue(name, word.slice(name.length + 1))}`;
-    }),
+    programs: programs.map(({ kind, value }) => ({ kind, value: maskValue('command', value) })),
+    check: check && maskValue('health-check', check),
+    standbyCheck: standbyCheck && maskValue('standby-check', standbyCheck),
+    environment: environment.map((word) => maskValue('environment', word)),
   };
 }
 

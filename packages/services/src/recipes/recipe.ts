@@ -2,6 +2,7 @@
  * A recipe is a configuration template. `{name}` is replaced by a value; `{name? words {name}}` is included only if the
  * value is given. A placeholder may also be part of a string in double quotes.
  */
+import { maskValue } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { quote } from '@systole/language/text/quote';
 import { didYouMean } from '@systole/language/text/suggest';
@@ -78,7 +79,7 @@ export function readParameters(recipe: Recipe, words: readonly string[]): Readon
     given.set(name, value);
     if (requires !== undefined && !given.has(requires)) problems.push(`${name} can only be used with ${requires}`);
     const [pattern, expected] = kinds[kind ?? 'name'];
-    if (!pattern.test(value)) problems.push(`${name} must be ${expected}, not "${value}"`);
+    if (!pattern.test(value)) problems.push(`${name} must be ${expected}, not "${maskValue(name, value)}"`);
   }
   if (recipe.oneOf !== undefined && recipe.oneOf.filter((name) => given.has(name)).length !== 1)
     problems.push(`specify either ${recipe.oneOf.join(' or ')}`);

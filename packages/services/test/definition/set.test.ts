@@ -33,10 +33,10 @@ const single = create('web --command a --command b --user u --env A=1 --env PASS
 describe('the settings of a service', () => {
   test('are read back in order, without secrets', () => {
     expect(shown(single)).toBe(
-      'command=a command=b ip=10.0.0.100/24 start-timeout=100s user=u env=A=1 env=PASSWORD=******',
+      'command=a command=b ip=10.0.0.100/24 start-timeout=100s user=u env=A=****** env=PASSWORD=******',
     );
-    expect(commandLine('set', ['web', '--env', 'KEY=x', '--unset', 'ip=10.0.0.1'], single)).toBe(
-      "service set web --env 'KEY=***' --unset ip=10.0.0.1",
+    expect(commandLine('set', ['web', '--env', 'KEY=x', '--unset', 'ip=10.0.0.1'])).toBe(
+      "service set web --env 'KEY=******' --unset ip=10.0.0.1",
     );
   });
 
@@ -118,7 +118,7 @@ describe('service set', () => {
   });
 
   test('changes single variables, and replaces only the named kind of program', () => {
-    expect(shown(set(single, 'web --env B=2 --unset env=A --unset user'))).toMatch(/100s env=PASSWORD=\S+ env=B=2$/);
+    expect(shown(set(single, 'web --env B=2 --unset env=A --unset user'))).toMatch(/100s env=PASSWORD=\S+ env=B=\S+$/);
     const mixed = create('web --command a --unit nginx');
     expect(shown(set(mixed, 'web --command b --command c'))).toMatch(/^command=b command=c unit=nginx.service/);
   });

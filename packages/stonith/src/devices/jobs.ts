@@ -5,7 +5,7 @@
  * A failed agent is retried after one second, up to the configured number of attempts (2 by default). No retry starts
  * after 70% of the timeout, because its result would arrive too late. A timeout is final.
  */
-import { secretParameters, withoutValues } from '@systole/cib';
+import { type Secret, secretParameters, withoutEchoes } from '@systole/cib';
 import {
   type Instant,
   invariant,
@@ -257,13 +257,13 @@ export class Jobs {
       outcome,
       exitCode,
       stdout: ended.stdout,
-      reason: withoutValues(reason, secretsOf(job.command)),
+      reason: withoutEchoes(reason, secretsOf(job.command)),
     };
   }
 }
 
 /** Fence agents repeat their options, or whole command lines, in error messages. Options are on standard input or in the environment. */
-function secretsOf({ stdin, environment }: AgentCommand): readonly string[] {
+function secretsOf({ stdin, environment }: AgentCommand): readonly Secret[] {
   const options = stdin
     .split('\n')
     .map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]);

@@ -2,7 +2,7 @@
  * The `configure` level. A one-shot command commits immediately; scripts and the interactive shell collect edits until
  * `commit`.
  */
-import { optionValue, resourceMeta } from '@systole/cib';
+import { maskedCommand, optionValue, resourceMeta } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { Item } from '@systole/language/model/items';
 import { readValue } from '@systole/language/model/values';
@@ -21,7 +21,7 @@ export async function statement(context: Context, words: readonly string[]): Pro
   await executeStatement(context, asStatement(words));
   const [kind, id = ''] = words;
   const wanted = kind === 'primitive' && context.options.waitMs !== undefined ? created(id) : undefined;
-  if (!isCollecting(context)) await commitSession(context, `configure ${words.join(' ')}`, false, wanted);
+  if (!isCollecting(context)) await commitSession(context, maskedCommand(['configure', ...words]), false, wanted);
 }
 
 /**

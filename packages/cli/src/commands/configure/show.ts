@@ -1,7 +1,7 @@
 /** `systole configure show`, `save`, `edit`, `get-property` and `describe`. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, join, matchesGlob } from 'node:path';
 import { clusterOptionsOf } from '@systole/language/model/cluster-options';
 import {
   clusterOptions,
@@ -10,14 +10,16 @@ import {
   exportCib,
   exportConfiguration,
   findOption,
+  hidden,
+  maskSecrets,
   offeredNames,
   parseBoolean,
   pendingOperations,
   withoutOperations,
-  secretNamePattern,
 } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { fromConfiguration, type Item, membersOf, toConfiguration } from '@systole/language/model/items';
+import { mapSets } from '@systole/language/model/walk';
 import { printItems } from '@systole/language/print/print';
 import { selectItems } from '@systole/language/draft/select';
 import { Session } from '@systole/language/session';
@@ -56,8 +58,9 @@ export async function show(context: Context, args: readonly string[]): Promise<v
   if (isJson) context.out(JSON.stringify(toConfiguration(withMembers(items, all), emptyCib.configuration)));
   else if (isXml) context.out(shownXml(toConfiguration(withMembers(items, all), emptyCib.configuration)));
   else {
-    const text = printItems(items, all);
-    context.out(context.terminal.isTerminal && file === undefined ? hideSecrets(text, selection) : text);
+    // Redirected output can be loaded again.
+    const isMasked = context.terminal.isTerminal && file === undefined;
+    context.out(printItems(isMasked ? items.map((item) => obscured(maskSecrets(item), selection)) : items, all));
   }
 }
 
@@ -71,16 +74,16 @@ function withMembers(items: readonly Item[], all: readonly Item[]): readonly Ite
   return all.filter((item) => wanted.has(item));
 }
 
-/**
- * Masks values whose names look like secrets. Used only on a terminal, so that redirected output can be loaded again.
- */
-function hideSecrets(text: string, selection: readonly string[]): string {
-  const patterns = selection.filter((word) => word.startsWith('obscure:')).map((word) => word.slice('obscure:'.length));
-  const names = [
-    secretNamePattern,
-    ...patterns.map((pattern) => pattern.replace(/[.+^${}()|[\]\\]/g, String.raw`\$&`).replaceAll('*', '[^=\\s]*')),
-  ];
-  return text.replace(new RegExp(`(\\s)(${names.join('|')})=("(?:[^"\\\\]|\\\\.)*"|\\S+)`, 'gi'), '$1$2=******');
+/** Masks the values that `obscure:PATTERN` names. */
+function obscured(item: Item, selection: readonly string[]): Item {
+  const patterns = selection.flatMap((word) => /^obscure:(.*)/.exec(word.toLowerCase())?.[1] ?? []);
+  const isNamed = (name = ''): boolean => patterns.some((pattern) => matchesGlob(name.toLowerCase(), pattern));
+  return mapSets(item, (set) => ({
+    ...set,
+    pairs: set.pairs.map((pair) =>
+      pair.value !== undefined && isNamed(pair.name) ? { ...pair, value: hidden } : pair,
+    ),
+  }));
 }
 
 export async function save(context: Context, given: readonly string[]): Promise<void> {

@@ -1,10 +1,10 @@
 /** Collects the most recent policy engine inputs for `systole report`. Each file can be inspected and replayed. */
 import { basename, join } from 'node:path';
 import type { StoredInput } from '@systole/api';
-import { maskSecrets, secretsIn, withoutSecrets } from '@systole/cib';
 import type { Context } from '../../shell/context.ts';
 import { expectedFailure } from '../../shell/failure.ts';
 import { savedInputsIn, type SavedInput } from '../history/policy-inputs.ts';
+import { shareableCib } from './masking.ts';
 
 /** Limits on the number and stored size of inputs: enough to find a cause, while keeping the archive small. */
 const inputsMax = 50;
@@ -21,7 +21,6 @@ const timeoutMs = 30_000;
  */
 export async function collectInputs(
   context: Context,
-  known: readonly string[],
   write: (file: string, text: string) => void,
 ): Promise<readonly string[]> {
   const wanted = newest(savedInputsIn((await context.client.gather('inputs')).parts));
@@ -33,7 +32,7 @@ export async function collectInputs(
       break;
     }
     context.terminal.progress(`input ${index + 1} of ${wanted.length}`);
-    const problem = await collectInput(context, row, known, write);
+    const problem = await collectInput(context, row, write);
     if (problem !== undefined) lost.push(`input of transition ${row.number} (${row.transition}): ${problem}`);
   }
   return lost;
@@ -50,7 +49,6 @@ function newest(rows: readonly SavedInput[]): readonly SavedInput[] {
 async function collectInput(
   context: Context,
   { node, number, transition }: SavedInput,
-  known: readonly string[],
   write: (file: string, text: string) => void,
 ): Promise<string | undefined> {
   try {
@@ -59,17 +57,15 @@ async function collectInput(
     if (input === undefined)
       return parts.find(({ problem }) => problem !== undefined)?.problem ?? `${node} did not send it`;
     const file = `transition-${number}-${basename(transition)}.json`;
-    write(join(basename(node), 'policy-inputs', file), maskedInput(input, known));
+    write(join(basename(node), 'policy-inputs', file), maskedInput(input));
     return undefined;
   } catch (error) {
     return expectedFailure(error).message;
   }
 }
 
-/** Redacts secrets, including those in the input's own CIB. If anything was redacted, marks the input as masked. */
-function maskedInput(input: StoredInput, known: readonly string[]): string {
-  const secrets = [...new Set([...known, ...secretsIn(input.cib)])];
-  const text = JSON.stringify(input);
-  const masked = withoutSecrets(JSON.stringify(maskSecrets(input)), secrets);
-  return masked === text ? text : `{"isMasked":true,${masked.slice(1)}`;
+/** An input in which anything was masked is marked, because its parameter changes cannot all be detected. */
+function maskedInput(input: StoredInput): string {
+  const cib = shareableCib(input.cib);
+  return JSON.stringify(JSON.stringify(cib) === JSON.stringify(input.cib) ? input : { isMasked: true, ...input, cib });
 }

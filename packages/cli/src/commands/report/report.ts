@@ -1,11 +1,8 @@
-/**
- * `systole report`: creates a support archive. Values whose names look like passwords, keys or tokens are redacted from
- * the configuration, events and log excerpts.
- */
+/** `systole report`: creates a support archive without secrets. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
-import { allPrimitives, type Cib, exportCib, maskSecrets, secretsIn, withoutSecrets } from '@systole/cib';
+import { type Cib, emptyCib, exportCib } from '@systole/cib';
 import { formatDiagnostic, printableJson, printableLines, SystoleError } from '@systole/kernel';
 import { writePrivateFile } from '../../shell/private-file.ts';
 import { verifyFindings } from '../../editing/verify-findings.ts';
@@ -18,6 +15,7 @@ import { formatTime } from '@systole/diagnostics/text/time';
 import { runFileSync } from '@systole/machine/system/run-file';
 import { liveQuorumFacts } from '../../shell/quorum-facts.ts';
 import { collectInputs } from './inputs.ts';
+import { outputMask, shareableCib } from './masking.ts';
 import { timeline } from '../history/timeline.ts';
 
 export async function report(context: Context, args: readonly string[]): Promise<void> {
@@ -26,13 +24,13 @@ export async function report(context: Context, args: readonly string[]): Promise
   const directory = mkdtempSync(join(tmpdir(), 'systole-report-'));
   const own = join(directory, name);
   mkdirSync(own);
-  const known = await knownSecrets(context);
+  const maskOutput = outputMask(await cibIfAvailable(context));
   const write = (file: string, text: string): void => {
     mkdirSync(dirname(join(own, file)), { recursive: true });
-    writeFileSync(join(own, file), readable(file, withoutSecrets(text, known)), { mode: 0o600 });
+    writeFileSync(join(own, file), readable(file, quotesPrograms(file) ? maskOutput(text) : text), { mode: 0o600 });
   };
   try {
-    await collect(context, known, write);
+    await collect(context, write);
     const packed = join(directory, 'report.tar.gz');
     const { status, stderr, error } = runFileSync('tar', ['-czf', packed, '-C', directory, name]);
     if (error !== undefined || status !== 0)
@@ -41,11 +39,12 @@ export async function report(context: Context, args: readonly string[]): Promise
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
-  context.answer(
-    { file: archive },
-    `wrote ${archive}; values that look like secrets were redacted, but review it before sharing it`,
-  );
+  context.answer({ file: archive }, `wrote ${archive}; passwords, environment values and headers are masked`);
 }
+
+/** The other files are rendered from masked data. */
+const quotesPrograms = (file: string): boolean =>
+  !['cib.xml', 'configuration.crm', 'configurations.json'].includes(file) && !file.includes('/policy-inputs/');
 
 /**
  * Escapes control characters in text and JSON files so that they are safe to display. Files meant to be loaded again
@@ -56,11 +55,7 @@ export function readable(file: string, text: string): string {
   return file.endsWith('.json') ? printableJson(text) : text;
 }
 
-async function collect(
-  context: Context,
-  known: readonly string[],
-  write: (file: string, text: string) => void,
-): Promise<void> {
+async function collect(context: Context, write: (file: string, text: string) => void): Promise<void> {
   const parts: readonly (readonly [string, () => Promise<string> | string])[] = [
     [
       'status.txt',
@@ -73,8 +68,8 @@ async function collect(
         }),
     ],
     ['status.json', async () => JSON.stringify(await context.client.status(), null, 1)],
-    ['cib.xml', async () => exportCib(maskSecrets(await liveCib(context)))],
-    ['configuration.crm', async () => printConfiguration(maskSecrets((await context.client.cib()).configuration))],
+    ['cib.xml', async () => exportCib(shareableCib(await liveCib(context)))],
+    ['configuration.crm', async () => printConfiguration(shareableCib(await context.client.cib()).configuration)],
     [
       'configurations.json',
       async () => JSON.stringify((await context.client.listConfigurations()).configurations, null, 1),
@@ -108,32 +103,20 @@ async function collect(
     }
   }
   missing.push(...(await collectNodes(context, write)));
-  missing.push(...(await collectInputs(context, known, write)));
+  missing.push(...(await collectInputs(context, write)));
   context.terminal.progress();
   write('missing.txt', missing.join('\n'));
   for (const line of missing) context.remark(`not in the report: ${line}`);
 }
 
-/** Returns the secret values in the configuration, so that they can be redacted wherever they appear. */
-async function knownSecrets(context: Context): Promise<readonly string[]> {
+async function cibIfAvailable(context: Context): Promise<Cib> {
   try {
-    return secretsOfCluster(await context.client.cib());
+    return await context.client.cib();
   } catch (error) {
-    // Without a daemon, only the name patterns can be used.
+    // Without a daemon, the report has no logs either.
     if (describeFailure(error) === undefined) throw error;
-    return [];
+    return emptyCib;
   }
-}
-
-/** Includes parameters that agents mark as private in their metadata; the operation history lists their names. */
-function secretsOfCluster(cib: Cib): readonly string[] {
-  const records = cib.status.nodes.flatMap(({ history }) => history.flatMap(({ operations }) => operations));
-  const names = new Set(records.flatMap(({ secureParameters = '' }) => secureParameters.split(' ')));
-  names.delete('user'); // always listed, but its value is a common word such as "root"
-  const pairs = allPrimitives(cib.configuration.resources).flatMap(({ parameters }) =>
-    parameters.flatMap((set) => set.pairs),
-  );
-  return [...secretsIn(cib), ...pairs.flatMap(({ name, value = '' }) => (name && names.has(name) ? [value] : []))];
 }
 
 /**

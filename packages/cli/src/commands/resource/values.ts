@@ -1,5 +1,5 @@
 /** Sets, shows and deletes individual attributes, parameters and utilization values of nodes and resources. */
-import type { Cib, Configuration } from '@systole/cib';
+import { type Cib, type Configuration, maskedCommand } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { assignValue } from '@systole/language/edits/edits';
@@ -33,7 +33,7 @@ export async function valueOf(
   if (action === 'show') return await showValues(context, field, subject, name, find, route);
   if (name === undefined) throw new UsageError(`${command} ${action}: missing argument NAME`);
   if (action === 'set' && value === undefined) throw new UsageError(`${command} set: missing value for ${name}`);
-  await changeConfiguration(context, [command, ...args].join(' '), (draft, { configuration }) => {
+  await changeConfiguration(context, maskedCommand([...command.split(' '), ...args]), (draft, { configuration }) => {
     const { ids, remark } = route(configuration, { subject, name, isSet: action === 'set' });
     for (const id of ids) assignValue(draft, find(draft, id), field, name, action === 'set' ? value : undefined);
     if (remark !== undefined) draft.remark(remark);

@@ -98,7 +98,7 @@ async function addService(
   announce(context, `The command will:${indented(steps)}`);
   const status = await context.client.status();
   const input = planAddition(cib, whereItRan(configuration, name, homes, status), name, outside);
-  const command = commandLine('add', args, configuration);
+  const command = commandLine('add', args);
   const claim = { kind: 'service-add', node: status.node, command, input };
   const withData = plan && {
     kind: 'service-replicate',

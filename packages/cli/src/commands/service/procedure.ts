@@ -1,14 +1,7 @@
 /** Runs the procedure of a `service` command. The daemons drive it if they can, and otherwise the command runs the same steps. */
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  type Configuration,
-  describeProcedure,
-  isServiceProcedure,
-  type Procedure,
-  secretsIn,
-  withoutSecrets,
-} from '@systole/cib';
+import { describeProcedure, isServiceProcedure, maskArguments, type Procedure } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
 import { awaitFreeTurn, store, watchOrCancel } from '@systole/procedures/driven-command';
 import type { DrivenClaim, Progress } from '@systole/procedures/driven-record';
@@ -47,11 +40,11 @@ const mayBypass = (kind: string, other: Procedure): boolean =>
   (kind === 'service-add' || kind === 'service-remove') && !isServiceProcedure(other);
 
 /** The command line for the status and the history. */
-export function commandLine(verb: string, args: readonly string[], configuration: Configuration): string {
-  const masked = (arg: string): string => arg.replace(/^((?:--env=)?(?!ip=|needs=|unit=|env=)\w+=).*/s, '$1***');
-  const shown = args.map((arg, index) => sh`${args[index - 1] === '--disk' ? arg : masked(arg)}`);
-  return withoutSecrets(`service ${verb} ${shown.join(' ')}`, secretsIn(configuration)).slice(0, commandLengthMax);
-}
+export const commandLine = (verb: string, args: readonly string[]): string =>
+  maskArguments(['service', verb, ...args])
+    .map((word) => sh`${word}`)
+    .join(' ')
+    .slice(0, commandLengthMax);
 
 /** Runs `attempt` when no other procedure is in the way, and again if one has taken the turn first. Its checks are then current. */
 export async function inTurn<Result>(

@@ -65,7 +65,7 @@ export async function remove(context: Context, name: string): Promise<void> {
     const configuration = rest.finish();
     if (configuration.resources.length > 0) await warnOfRiskyChange(context, cib, { ...cib, configuration });
     const input = planRemoval(cib, service, volume);
-    const command = commandLine('remove', [name], cib.configuration);
+    const command = commandLine('remove', [name]);
     const progress = await runService(
       context,
       turn,

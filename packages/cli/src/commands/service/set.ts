@@ -57,7 +57,7 @@ export async function set(context: Context, args: readonly string[]): Promise<vo
     if (context.options.isDryRun)
       return context.answer({ service: name, changed: true, changes }, `The command would ${summary}`);
     announce(context, `The command will ${summary}`);
-    const command = commandLine('set', args, stages.final);
+    const command = commandLine('set', args);
     const claim = { kind: 'service-set', node: status.node, command, input };
     const progress = await runService(context, turn, claim, {
       progress: announcing(context),

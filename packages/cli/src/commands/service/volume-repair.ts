@@ -40,7 +40,7 @@ export async function replaceCopy(
     const facts = { service: request.name, changed: true, node: request.to, disk: input.copy.disk };
     if (context.options.isDryRun) return context.answer(facts, `The command would:${indented(steps)}`);
     announce(context, `The command will:${indented(steps)}`);
-    await run(context, turn, commandLine(verb, args, (await context.client.cib()).configuration), input);
+    await run(context, turn, commandLine(verb, args), input);
     context.answer(
       facts,
       `${request.name} now has its second copy on ${request.device} of ${request.to}. It can fail over when that has been synchronized; see: systole status`,

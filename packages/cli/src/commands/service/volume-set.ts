@@ -75,7 +75,7 @@ export async function replicate(
   const claim = {
     kind: 'service-replicate',
     node: plan.source.node,
-    command: commandLine('set', args, configuration),
+    command: commandLine('set', args),
     input,
   };
   const progress = await runService(context, turn, claim, { progress: announcing(context) });

@@ -125,7 +125,7 @@ describe('policy engine inputs in a report', () => {
   test('are the newest ones, stored by node, with secrets redacted', async () => {
     const { context } = fakeCluster([...inputs, stored(4, secretCib())]);
     const files = new Map<string, string>();
-    expect(await collectInputs(context, [], (name, text) => files.set(name, text))).toEqual([]);
+    expect(await collectInputs(context, (name, text) => files.set(name, text))).toEqual([]);
     expect([...files.keys()]).toEqual([4, 3, 2, 1].map((n) => `n1/policy-inputs/transition-${n}-tr_${n}.json`));
     expect([...files.values()].join('')).not.toContain('geheimnis');
     expect(JSON.parse(files.get('n1/policy-inputs/transition-2-tr_2.json') ?? '')).toEqual(inputs[1]);
@@ -144,7 +144,7 @@ describe('policy engine inputs in a report', () => {
     const { context } = fakeCluster();
     const gatherInput = () => Promise.resolve({ parts: [{ node: 'n1', problem: 'torn' }], missing: [] });
     Object.assign(context.client, { gatherInput });
-    const lost = await collectInputs(context, [], () => undefined);
+    const lost = await collectInputs(context, () => undefined);
     expect(lost).toHaveLength(3);
     expect(lost[0]).toBe('input of transition 3 (tr_3): torn');
   });

@@ -1,8 +1,9 @@
 /** Reads the recent output of a resource's services on this node, and masks the secrets in it. */
 import { existsSync } from 'node:fs';
+import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ResourceLog } from '@systole/api';
-import { type Cib, secretParameters, secretsIn, withoutLoggedSecrets, withoutValues } from '@systole/cib';
+import { type Cib, echoesIn, type Secret, secretParameters, withoutEchoes, withoutLoggedSecrets } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { printable } from '@systole/kernel';
 import { readSecrets } from '@systole/linux/processes/secrets';
@@ -33,7 +34,7 @@ interface Site {
 type Output = Pick<ResourceLog, 'lines' | 'at'>;
 
 export async function resourceLogs({ resource, lines }: LogRequest, site: Site): Promise<readonly ResourceLog[]> {
-  const configured = secretsIn(site.cib.configuration);
+  const configured = echoesIn(site.cib.configuration);
   const services = loggingServices(site.cib, resource, site.node, site.present);
   const logs = services.flatMap((service) =>
     service.sources.map(async (source): Promise<readonly ResourceLog[]> => {
@@ -42,7 +43,7 @@ export async function resourceLogs({ resource, lines }: LogRequest, site: Site):
         const output = await read(source, service, lines, site.places);
         if (output.lines.length === 0) return [];
         const secrets = [...configured, ...(await secretsOf(service))];
-        const masked = withoutValues(output.lines.slice(-lines).join('\n'), secrets).split('\n');
+        const masked = withoutEchoes(output.lines.slice(-lines).join('\n'), secrets).split('\n');
         return [{ ...about, ...output, lines: masked.map(presentable) }];
       } catch (error) {
         return [{ ...about, lines: [], problem: printable((error as Error).message) }];
@@ -65,7 +66,7 @@ function presentable(line: string): string {
   return masked.length > lineLengthMax ? `${masked.slice(0, lineLengthMax).toWellFormed()}…` : masked;
 }
 
-async function secretsOf({ resource, parameters, environments }: LoggingService): Promise<readonly string[]> {
+async function secretsOf({ resource, parameters, environments }: LoggingService): Promise<readonly Secret[]> {
   const reader = new EnvironmentSecrets(showUnit);
   const stored = readSecrets(
     resource,
@@ -73,7 +74,7 @@ async function secretsOf({ resource, parameters, environments }: LoggingService)
   );
   return [
     ...secretParameters(parameters),
-    ...(stored.type === 'read' ? Object.values(stored.values) : []),
+    ...(stored.type === 'read' ? secretParameters(stored.values, () => true) : []),
     ...(await Promise.all(environments.map((source) => reader.of(source)))).flat(),
   ];
 }
@@ -90,9 +91,13 @@ async function read(
     return { lines, at: Math.round(Number(modified) * 1000) };
   }
   if ('composeDirectory' in source) {
-    const settings = Object.entries(parameters).map(([name, value]) => `OCF_RESKEY_${name}=${value}`);
-    const variables = [`OCF_RESOURCE_INSTANCE=${resource}`, `SYSTOLE_LOG_LINES=${count}`, ...settings];
-    return timestamped(await output('env', '--', ...variables, `${places.own}/compose/compose`, 'logs'));
+    const settings = Object.entries(parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value] as const);
+    const variables = {
+      OCF_RESOURCE_INSTANCE: resource,
+      SYSTOLE_LOG_LINES: String(count),
+      ...Object.fromEntries(settings),
+    };
+    return timestamped(await outputWith(variables, `${places.own}/compose/compose`, ['logs']));
   }
   const matches =
     'tags' in source
@@ -119,8 +124,16 @@ const showUnit = (unit: string, properties: string): Promise<string> =>
     : Promise.resolve('');
 
 /** Empty if the program is not installed. @throws if it fails or hangs. */
-async function output(program: string, ...args: readonly string[]): Promise<string> {
-  const run = runFile(program, args, { timeout: timeoutMs, killSignal: 'SIGKILL', maxBuffer: outputBytesMax }).then(
+const output = (program: string, ...args: readonly string[]): Promise<string> => outputWith({}, program, args);
+
+async function outputWith(variables: NodeJS.ProcessEnv, program: string, args: readonly string[]): Promise<string> {
+  const env = { ...process.env, ...variables };
+  const run = runFile(program, args, {
+    env,
+    timeout: timeoutMs,
+    killSignal: 'SIGKILL',
+    maxBuffer: outputBytesMax,
+  }).then(
     ({ stdout }) => stdout,
     (error: NodeJS.ErrnoException & { readonly stderr?: string; readonly killed?: boolean }) => {
       if (error.code === 'ENOENT') return '';

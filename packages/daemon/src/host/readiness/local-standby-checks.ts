@@ -2,7 +2,7 @@
 import { subtle } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StandbyReport, StandbyResult } from '@systole/api';
-import { type Cib, secretsIn, withoutCredentials, withoutSecrets } from '@systole/cib';
+import { type Cib, echoesIn, withoutCredentials } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import type { ProcessEnded } from '@systole/kernel';
 import type { Launch } from '@systole/linux/processes/launch';
@@ -114,8 +114,9 @@ export class LocalStandbyChecks {
       this.#runner.start({
         type: 'startProcess',
         id,
-        argv: ['/bin/sh', '-c', command],
-        environment: this.#parts.environment ?? {},
+        // Every user can read the arguments of a process, and the command may set variables.
+        argv: ['/bin/sh', '-c', 'eval "$_0"'],
+        environment: { ...this.#parts.environment, _0: command },
         stdin: '',
         timeoutMs,
         killAfterMs: 1000,
@@ -124,9 +125,7 @@ export class LocalStandbyChecks {
     });
     this.#onEnded.delete(id);
     if (outcome.type === 'exited' && outcome.code === 0) return undefined;
-    const masked = withoutCredentials(
-      withoutSecrets(`${stderr}\n${stdout}`, secretsIn(this.#parts.cib().configuration)),
-    );
+    const masked = withoutCredentials(`${stderr}\n${stdout}`, echoesIn(this.#parts.cib().configuration));
     const lines = masked.split('\n').filter((line) => line.trim() !== '');
     const output = lines.join('; ').slice(0, quotedCharactersMax);
     return `${describeEnd(outcome, timeoutMs)}${output === '' ? '' : `: "${output}"`}`;

@@ -5,13 +5,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadResult, ServiceReloadRequest } from '@systole/api';
 import {
   type Cib,
+  echoesIn,
   failsClients,
   isPendingVerdict,
   type Reachability,
-  secretsIn,
   verdictWaitMs,
   withoutCredentials,
-  withoutSecrets,
 } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { type UnitService, unitServices } from '@systole/diagnostics/findings/service-units';
@@ -73,8 +72,8 @@ export class ServiceReloader {
       .catch((error: unknown) => ({ problems: [(error as Error).message], units: [], unsupported: [] }))
       .then((result) => {
         if (this.#last.get(name) === step) this.#last.delete(name);
-        const secrets = secretsIn(this.#parts.cib().configuration);
-        const problems = result.problems.map((text) => printable(withoutCredentials(withoutSecrets(text, secrets))));
+        const secrets = echoesIn(this.#parts.cib().configuration);
+        const problems = result.problems.map((text) => printable(withoutCredentials(text, secrets)));
         return { ...result, problems };
       });
     this.#last.set(name, step);

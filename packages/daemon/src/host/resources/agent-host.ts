@@ -2,7 +2,7 @@
  * Runs agents on this machine, for members and remote nodes alike. Records them for the daemon's next run, and watches
  * the processes, addresses and mounts of their resources.
  */
-import { withoutValues } from '@systole/cib';
+import { withoutEchoes } from '@systole/cib';
 import {
   type EnvironmentSource,
   type ProcessEnded,
@@ -140,7 +140,7 @@ export class AgentHost {
     void this.#secrets
       .of(source)
       .then((secrets) =>
-        report({ ...result, stdout: withoutValues(stdout, secrets), stderr: withoutValues(stderr, secrets) }),
+        report({ ...result, stdout: withoutEchoes(stdout, secrets), stderr: withoutEchoes(stderr, secrets) }),
       );
   }
 

@@ -1,6 +1,6 @@
 /** Reads the secrets that a service gets through its environment, so that they can be masked in its output. */
 import { basename, dirname, join, matchesGlob } from 'node:path';
-import { secretsIn, secretVariables } from '@systole/cib';
+import { distinctSecrets, echoesIn, type Secret, secretVariables } from '@systole/cib';
 import type { EnvironmentSource } from '@systole/kernel';
 import { readdirBounded, readFileBounded } from '@systole/linux/system/bounded-files';
 import { possibleValues } from '@systole/ra/environment-file';
@@ -11,23 +11,23 @@ export type ShowUnit = (unit: string, properties: string) => Promise<string>;
 export class EnvironmentSecrets {
   readonly #showUnit: ShowUnit;
   /** A service keeps its environment when its file is edited, or is on a file system that has been unmounted. */
-  readonly #seen = new Map<string, readonly string[]>();
+  readonly #seen = new Map<string, readonly Secret[]>();
 
   constructor(showUnit: ShowUnit) {
     this.#showUnit = showUnit;
   }
 
   /** The current secrets, and those of earlier calls. */
-  async of(source: EnvironmentSource): Promise<readonly string[]> {
+  async of(source: EnvironmentSource): Promise<readonly Secret[]> {
     const [key, current] =
       'unit' in source ? [source.unit, await this.#ofUnit(source.unit)] : [source.file, secretsInFile(source.file, '')];
-    const secrets = [...new Set([...current, ...(this.#seen.get(key) ?? [])])];
+    const secrets = distinctSecrets([...current, ...(this.#seen.get(key) ?? [])]);
     this.#seen.set(key, secrets.slice(0, rememberedMax));
     return secrets;
   }
 
   /** Includes the unit's parts and the service that it triggers, because their output is shown with its own. */
-  async #ofUnit(unit: string, visited = new Set([unit])): Promise<readonly string[]> {
+  async #ofUnit(unit: string, visited = new Set([unit])): Promise<readonly Secret[]> {
     const shown = await this.#showUnit(unit, 'Environment,EnvironmentFiles,ConsistsOf,BoundBy,Triggers');
     const related = new Set(relatedUnits(shown)).difference(visited);
     for (const name of related) visited.add(name);
@@ -42,7 +42,7 @@ export class EnvironmentSecrets {
       ...patterns.flatMap(filesMatching).flatMap((path) => secretsInFile(path, unit)),
       ...inline.flatMap((assignment) => {
         const [, name = '', value = ''] = /^"?(\w+)=(.*?)"?$/.exec(assignment) ?? [];
-        return secretsIn({ name, value });
+        return echoesIn({ name, value });
       }),
     ];
   }
@@ -66,7 +66,7 @@ function filesMatching(pattern: string): readonly string[] {
     .map((name) => join(directory, name));
 }
 
-const secretsInFile = (path: string, unit: string): readonly string[] =>
+const secretsInFile = (path: string, unit: string): readonly Secret[] =>
   unlessUnreadable(() =>
     possibleValues(readFileBounded(path).toString()).flatMap(({ name, value }) =>
       secretVariables({ [name]: value }, unit),
@@ -74,7 +74,7 @@ const secretsInFile = (path: string, unit: string): readonly string[] =>
   );
 
 /** The service could not have read the file either. */
-function unlessUnreadable(read: () => readonly string[]): readonly string[] {
+function unlessUnreadable<T>(read: () => readonly T[]): readonly T[] {
   try {
     return read();
   } catch {

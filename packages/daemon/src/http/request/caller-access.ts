@@ -12,13 +12,12 @@ import {
   type Cib,
   clusterStopAttribute,
   isAclEnabled,
+  maskCommandLine,
+  maskSecrets,
   readableCib,
   refusalText,
   resourceIdOf,
-  secretsIn,
-  withoutSecrets,
   withProcedure,
-  withoutValues,
 } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import { defined } from '@systole/kernel';
@@ -53,12 +52,21 @@ export class CallerAccess {
     return this.#judged.readsAll;
   }
 
+  /** Whether the caller may change the whole CIB, and therefore see all its secrets. */
+  get writesAll(): boolean {
+    return this.whyNot({ type: 'all', right: 'write', what: 'write all' }) === undefined;
+  }
+
   /** The CIB, filtered by the caller's permissions. */
   cib(): Cib {
     const { cib } = this.#backend.node;
     if (!this.isBound) return cib;
     // No permission can select the procedure, which may describe any part of the configuration.
-    return withProcedure(readableCib(cib, this.caller), this.readsAll ? cib.status.procedure : undefined);
+    const procedure = this.readsAll ? cib.status.procedure : undefined;
+    return withProcedure(
+      readableCib(cib, this.caller),
+      procedure && (this.writesAll ? procedure : maskSecrets(procedure)),
+    );
   }
 
   /** The current configuration, filtered by the caller's permissions. */
@@ -179,7 +187,7 @@ export class CallerAccess {
     const { user } = this.caller;
     const answer = await this.#request(attributed(asked, user));
     if (!answer.ok && (answer.code === 'refused' || answer.code === 'invalid'))
-      this.recordRefusal(`${describeRequest(asked)}: ${withoutSecrets(answer.message, secretsIn(asked))}`);
+      this.recordRefusal(`${describeRequest(asked)}: ${answer.message}`);
     return answer;
   }
 
@@ -282,16 +290,13 @@ const isLogged = (request: NodeRequest): boolean =>
 
 function attributed(request: NodeRequest, user: string): NodeRequest {
   if (request.type !== 'change') return 'user' in request ? { ...request, user } : request;
-  const { command, origin, change } = request;
-  // Mask only new values, which the shell has already masked, because the shell finds its change again by this text.
-  const secrets = secretsIn(change.edits.map((edit) => ('value' in edit ? edit.value : undefined)));
-  const masked = (text: string): string => withoutValues(text, secrets);
+  const { command, origin } = request;
   return {
     ...request,
     user,
-    ...(command !== undefined && { command: masked(command) }),
+    ...(command !== undefined && { command: maskCommandLine(command) }),
     ...(origin?.type === 'service' &&
-      origin.run && { origin: { ...origin, run: { ...origin.run, command: masked(origin.run.command) } } }),
+      origin.run && { origin: { ...origin, run: { ...origin.run, command: maskCommandLine(origin.run.command) } } }),
   };
 }
 

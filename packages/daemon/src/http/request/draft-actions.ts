@@ -2,7 +2,7 @@
  * Plans and applies the console's drafts. A draft is applied exactly as it was shown, or not at all. The user's roles
  * and this node's `console.may` setting both limit what is allowed.
  */
-import { createHash, randomUUID } from 'node:crypto';
+import { createHash, createHmac, randomBytes, randomUUID } from 'node:crypto';
 import { quorumFacts } from '@systole/admission/lint/split';
 import type { ConsoleCeiling, Done, DoRequest, Draft, Plan, ResourceRow } from '@systole/api';
 import { type AccessRequest, applyChange, formatVersion } from '@systole/cib';
@@ -29,6 +29,8 @@ const doneMax = 1000;
 
 /** What the caller's session allows. */
 export interface DraftPermissions {
+  /** The session comes from a read-only link. */
+  readonly isReadOnly?: boolean;
   readonly may: ConsoleCeiling;
   /**
    * Set if the user must sign in again before acting, because the session is read-only or the authentication is too
@@ -55,6 +57,7 @@ export class DraftActions {
    * Identifies this run of the daemon. For a plan from another node or an earlier run, it is unknown whether it was
    * applied.
    */
+  readonly #key = randomBytes(32);
   readonly #run = randomUUID().slice(0, 8);
   #number = 0;
 
@@ -97,7 +100,7 @@ export class DraftActions {
     const planned = await this.#plan(draft, access, permissions);
     if (!planned.ok) return planned;
     const { plan } = planned;
-    if (run !== this.#run || digest !== digestOf(planned.planned.sameness)) {
+    if (run !== this.#run || digest !== this.#fingerprintOf(planned.planned)) {
       const message =
         run === this.#run
           ? 'the plan has changed since it was shown; review it again'
@@ -147,6 +150,11 @@ export class DraftActions {
     return row === undefined ? undefined : { ok: true, value: madeAs(formatVersion(row.version)) };
   }
 
+  /** The hash has a key, so that it does not confirm a guess of a secret that the plan replaces. */
+  #fingerprintOf({ sameness }: DraftPlan): string {
+    return createHmac('sha256', this.#key).update(sameness).digest('base64url').slice(0, 22);
+  }
+
   get #version(): string {
     return formatVersion(this.#backend.node.cib.version);
   }
@@ -167,7 +175,7 @@ export class DraftActions {
     ]);
   }
 
-  async #plan(draft: Draft, access: CallerAccess, { may }: DraftPermissions): Promise<Planned> {
+  async #plan(draft: Draft, access: CallerAccess, { may, isReadOnly }: DraftPermissions): Promise<Planned> {
     const { answers, node, status } = this.#backend;
     const { cib, present } = presentOf(this.#backend);
     const earlier = 'undo' in draft ? configurationToRestore({ node }, draft.undo) : undefined;
@@ -203,6 +211,14 @@ export class DraftActions {
     const planned = outcome.value;
     const needed = this.#accessNeeded(draft, planned.change);
     const byRoles = needed === undefined ? undefined : access.whyNot(needed);
+    // A preview would confirm a guess, so a right and a wrong one get the same answer.
+    const mayGuess = access.writesAll || (byRoles === undefined && planned.change !== undefined);
+    if (planned.entersSecret === true && (isReadOnly === true || !mayGuess))
+      return {
+        ok: false,
+        code: 'permission',
+        message: 'only a user who may change a secret can preview a change of it',
+      };
     const why =
       beyondCeiling(draft, planned, may) ??
       (report.quorate ? undefined : 'nothing can be changed from this node without quorum') ??
@@ -226,7 +242,7 @@ export class DraftActions {
         ? withoutNames({ steps, findings }, access.hiddenNames())
         : { difference: '', steps: [], findings: [] }),
       shown: [
-        digestOf(planned.sameness),
+        this.#fingerprintOf(planned),
         this.#run,
         this.#number,
         cib.version.epoch,

@@ -1,6 +1,6 @@
 /** The configuration that `undo` and `history restore` go back to, for the shell and the console. */
 import type { ConfigurationRow } from '@systole/api';
-import { type Configuration, type ConfigurationRecord, originOf, type Procedure } from '@systole/cib';
+import { type Configuration, type ConfigurationRecord, maskCommandLine, originOf, type Procedure } from '@systole/cib';
 import { ok, type Result } from '@systole/kernel';
 import { rolledBack } from '@systole/language/draft/agent-state';
 import { isDriven, progressOf } from '@systole/procedures/driven-record';
@@ -18,11 +18,13 @@ export const configurationRows = ({ node }: Pick<Backend, 'node'>): readonly Con
   node.controller.replica.state.records.map(rowOf);
 
 /** A procedure commits its progress together with each edit, so the stored change identifies the run. */
-function rowOf({ inverse, ...row }: ConfigurationRecord): ConfigurationRow {
+function rowOf({ inverse, ...record }: ConfigurationRecord): ConfigurationRow {
+  // A record may have been stored by a release that masked less.
+  const row = record.command === undefined ? record : { ...record, command: maskCommandLine(record.command) };
   const edit = inverse.edits.find(({ path }) => path[0] === 'status' && path[1] === 'procedure');
   if (edit?.type !== 'set') return row;
   const { runId, command } = (edit.before ?? edit.after) as unknown as Procedure;
-  return { ...row, procedure: { runId, command } };
+  return { ...row, procedure: { runId, command: maskCommandLine(command) } };
 }
 
 /** Whether a return to this configuration would revert steps of a procedure that is still in progress. */

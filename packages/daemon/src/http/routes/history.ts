@@ -1,4 +1,5 @@
 /** History routes: this node's transitions and events, and queries to all members. */
+import { maskCib } from '@systole/cib';
 import type { EventRow, Gathered } from '@systole/api';
 import { ok } from '@systole/kernel';
 import { readClusterQuery } from '@systole/node';
@@ -29,7 +30,16 @@ export function historyHandlers(backend: Backend) {
         return invalid(
           'the parameter what must be events, files, inputs, likeness, probes, remote, or input with the id of a transition',
         );
-      return (await unpackAnswers(await access.request({ type: 'gather', question }))) as Outcome<Gathered>;
+      const outcome = (await unpackAnswers(await access.request({ type: 'gather', question }))) as Outcome<Gathered>;
+      return outcome.ok && !access.writesAll ? ok(withMaskedInputs(outcome.value)) : outcome;
     },
   } satisfies SomeHandlers;
 }
+
+/** A policy engine input contains a whole CIB. */
+const withMaskedInputs = (gathered: Gathered): Gathered => ({
+  ...gathered,
+  parts: gathered.parts.map(({ input, ...part }) =>
+    input === undefined ? part : { ...part, input: { ...input, cib: maskCib(input.cib), isMasked: true } },
+  ),
+});

@@ -83,7 +83,12 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
   app.post(consoleRoutes.signOut, (context) =>
     withJson<SignOutRequest>(context, 'signOut', async ({ everywhere = false }) => {
       if (context.var.token === undefined) return needsSession(context, 'not signed in');
-      const { user, id, session = id, until, after } = context.var.token;
+      const { user, id, session = id, until, after, mayDo } = context.var.token;
+      // A read-only link bears the name of its issuer, but is used by somebody else.
+      if (everywhere && !mayDo) {
+        const message = 'a read-only session can end only itself; sign in, or run on a node: systole console end';
+        return refuse(context, { ok: false, code: 'permission', message });
+      }
       await backend.sessions.revoke(everywhere ? { user } : { user, session: { id: session, until } }, after);
       const from = context.req.header(headers.from) ?? 'nowhere';
       const text = `${user} signed out${everywhere ? ' everywhere,' : ''} from ${from}`;
@@ -138,6 +143,7 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
       release: facts.release,
       user: token.user,
       may,
+      ...(token.mayDo ? {} : { isReadOnly: true }),
       mayDo: end !== undefined && may !== 'look',
       ...(end === undefined ? {} : { doUntil: end }),
       nodes: backend.network.consoles(),
@@ -158,5 +164,5 @@ export const draftPermissions =
       message: `${why}; sign in again to make changes`,
       details: { need: 'proof' },
     };
-    return { may: may(), refusal };
+    return { may: may(), refusal, isReadOnly: token?.mayDo !== true };
   };

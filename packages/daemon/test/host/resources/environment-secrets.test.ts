@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { reveal } from '@systole/cib';
 import { expect, onTestFinished, test } from 'vitest';
 import { EnvironmentSecrets } from '../../../src/host/resources/environment-secrets.ts';
 
@@ -22,9 +23,9 @@ EnvironmentFiles=${directory}/missing (ignore_errors=yes)
     'second/key+line',
     'two words',
   ];
-  expect((await secrets.of({ unit: 'shop.service' })).toSorted()).toEqual(all);
+  expect((await secrets.of({ unit: 'shop.service' })).map(reveal).toSorted()).toEqual(all);
   rmSync(directory, { recursive: true });
-  expect((await secrets.of({ unit: 'shop.service' })).toSorted()).toEqual(all);
+  expect((await secrets.of({ unit: 'shop.service' })).map(reveal).toSorted()).toEqual(all);
 });
 
 test("includes the service that a timer triggers, and a target's parts at any depth", async () => {
@@ -35,5 +36,5 @@ test("includes the service that a timer triggers, and a target's parts at any de
     'web\\x2da.service': 'Environment=PASSWORD=of-the-server\n',
   };
   const secrets = new EnvironmentSecrets((unit) => Promise.resolve(units[unit] ?? ''));
-  expect((await secrets.of({ unit: 'app.target' })).toSorted()).toEqual(['of-the-job', 'of-the-server']);
+  expect((await secrets.of({ unit: 'app.target' })).map(reveal).toSorted()).toEqual(['of-the-job', 'of-the-server']);
 });

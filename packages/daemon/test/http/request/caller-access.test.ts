@@ -1,8 +1,10 @@
+import { zstdCompressSync } from 'node:zlib';
 import { type Client, type RequestKind, requestSchemas, type Route, routes } from '@systole/api';
 import { type AclPermission, type Change, diff, emptyCib, withProcedure } from '@systole/cib';
 import { editByLines } from '@systole/language/edits/line';
+import { factsOf } from '@systole/language/edits/operation';
 import { Create } from 'typebox/value';
-import { beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { OneNode } from '../one-node.ts';
 
 let one: OneNode;
@@ -64,6 +66,40 @@ describe('ACLs', () => {
     });
     const { events } = await clientOf('root').listEvents();
     expect(events.find(({ event }) => event === 'access.refused')).toMatchObject({ fields: { user: 'bob' } });
+  });
+
+  test('mask secrets for a reader, who can still make the changes that a role allows', async () => {
+    await enforce({ kind: 'read', xpath: '/cib' }, { kind: 'write', xpath: "//nvpair[@name='target-role']" });
+    const [root, bob] = [clientOf('root'), clientOf('bob')];
+    const edit = async (client: Client, line: string): Promise<void> => {
+      const cib = await client.cib();
+      const { draft } = editByLines(cib, [line], factsOf(await client.status(), 0));
+      await client.change(diff(cib, { ...cib, configuration: draft.finish() }), { command: line });
+    };
+    await edit(
+      root,
+      'configure primitive db ocf:systole:dummy params passwd=Zebra meta health-check="check -H A:Zebra"',
+    );
+    await edit(bob, 'resource stop db');
+    const { version, configuration } = await root.cib();
+    expect(
+      JSON.stringify(configuration)
+        .match(/Zebra|Stopped/g)
+        ?.toSorted(),
+    ).toEqual(['Stopped', 'Zebra', 'Zebra']);
+    const body = zstdCompressSync(JSON.stringify({ input: { cib: await root.cib() } })).toString('base64');
+    const request = one.backend.request;
+    vi.spyOn(one.backend, 'request').mockImplementation((asked) =>
+      asked.type === 'gather'
+        ? Promise.resolve({ ok: true, value: { parts: [{ node: 'n1', body }], missing: [] } })
+        : request(asked),
+    );
+    const answers = (client: Client) =>
+      Promise.all([client.cib(), client.getConfiguration({ epoch: version.epoch }), client.gatherInput('tr_1')]);
+    for (const answer of await answers(root)) expect(JSON.stringify(answer)).toContain('Zebra');
+    expect(JSON.stringify([await answers(bob), await bob.listConfigurations(), await bob.listEvents()])).not.toContain(
+      'Zebra',
+    );
   });
 
   test('show only the services, addresses and reasons that the user may read', async () => {

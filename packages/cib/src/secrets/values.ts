@@ -1,0 +1,133 @@
+/**
+ * The places in a value that hold secrets: the whole of a password parameter, the values in an environment, and, in any other
+ * value, the credentials and queries of URLs and the headers, variables and passwords of a command line. Each value is parsed on
+ * its own, so neither quoting nor the spelling of a secret affects what is masked.
+ */
+import { hidden, type Mask, Secret } from './secret.ts';
+import { mapWords } from './words.ts';
+
+/** Source of a case-insensitive pattern for the names of password parameters that are recognized even in free text. */
+export const secretNamePattern = String.raw`[\w.-]*(?:(?:passw|passphrase|passcode|pwd|secret|token|community|private_?key|api_?key|access_?key|credential|authorization)[\w-]*|(?<!by|com|sur)pass|bindpw|psk|masterauth)`;
+
+/** Names ending in `key` are too common in free text, but a parameter with such a name usually holds a secret. */
+const secretName = new RegExp(
+  `^(?:${secretNamePattern}|[\\w.-]+key|(?:.*[_.-])?(?:(?:pass|pw|pin)(?:[_.-].*)?|headers?|cookie|bearer))$`,
+  'i',
+);
+
+/** Whether a parameter or an option is a password parameter. Few agents declare that in their metadata. */
+export const isSecretName = (name: string): boolean => secretName.test(name);
+
+/** Whether a parameter is a list of `NAME=VALUE` words. */
+export const isEnvironmentName = (name: string): boolean =>
+  /^(?:.*[_-])?env(?:s|ironment|_?vars|_?variables)?$/i.test(name);
+
+const asHidden: Mask = () => hidden;
+
+/** Masks the secrets in a parameter or attribute. `lrm://` only refers to a secret that is stored on the node. */
+export function maskValue(name: string, value: string, mask: Mask = asHidden): string {
+  if (value === '' || value.startsWith('lrm://')) return value;
+  if (isSecretName(name)) return mask(new Secret(value, true, name));
+  if (isEnvironmentName(name) && value.includes('='))
+    return mapWords(value, (words) => words.map((word) => maskVariable(word, mask)));
+  return maskScript(value, mask);
+}
+
+/** Masks the value of `NAME=VALUE`, whatever the name. Any other word is masked entirely, since it may be the rest of a value. */
+export function maskVariable(word: string, mask: Mask = asHidden): string {
+  const name = /^\w+=/.exec(word)?.[0] ?? '';
+  const value = word.slice(name.length);
+  return value === '' ? word : name + mask(new Secret(value, isSecretName(name.slice(0, -1)), name));
+}
+
+/** Most values are plain words, which need no parsing. */
+const maskScript = (text: string, mask: Mask): string =>
+  /[\s=:]/.test(text) ? mapWords(text, (words) => maskCommands(words, mask)) : text;
+
+/** The options with which common clients take a password. The value may be attached, or be the next word. */
+const passwordOptions: readonly (readonly [program: RegExp, option: RegExp])[] = [
+  [/^(?:mysql|mariadb)[\w-]*$/, /^-p(?=.)/],
+  [/^(?:redis|valkey)-cli$/, /^-a$/],
+  [/^(?:sshpass|mongo|mongosh)$/, /^-p/],
+  [/^ipmitool$/, /^-P/],
+  [/^ldap\w+$/, /^-w/],
+  [/^snmp\w+$/, /^-[cAX]/],
+  [/^curl$/, /^(?:-[fiIkLsSv]*[uUb]|--(?:proxy-)?user(?:=|$))/],
+];
+
+const headerOption = /^(?:-[fiIkLsSv]*H|--(?:proxy-)?header(?:=|$))/;
+const variableOption = /^(?:-[eE]$|--(?:set)?env(?:=|$))/;
+
+function maskCommands(words: readonly string[], mask: Mask): readonly string[] {
+  const isAssignment = (word: string): boolean => /^\w+=/.test(word);
+  const lastCommand = words.findLastIndex((word) => !isAssignment(word));
+  let passwordOption: RegExp | undefined;
+  let assigns: 'any' | 'before a command' | undefined = 'before a command';
+  return words.map((whole, index) => {
+    const [, word = '', operator = ''] = /^(.*?)(;?|&&?|\|\|?)$/s.exec(whole) ?? [];
+    const isVariable = assigns === 'any' || (assigns !== undefined && /^[A-Z_]/.test(word) && index < lastCommand);
+    const masked =
+      isVariable && isAssignment(word)
+        ? maskVariable(word, mask)
+        : maskArgument(word, words[index - 1] ?? '', passwordOption, mask);
+    const program = word.slice(word.lastIndexOf('/') + 1);
+    passwordOption = passwordOptions.find(([name]) => name.test(program))?.[1] ?? passwordOption;
+    if (operator !== '') [assigns, passwordOption] = ['before a command', undefined];
+    else if (['env', 'export', 'sudo'].includes(program)) assigns = 'any';
+    else if (!isAssignment(word) && !word.startsWith('-')) assigns = undefined;
+    return masked + operator;
+  });
+}
+
+function maskArgument(word: string, previous: string, passwordOption: RegExp | undefined, mask: Mask): string {
+  /** Splits the word into the option, if that is attached, and the option's value. */
+  const valueOf = (option: RegExp | undefined): readonly [string, string] | undefined => {
+    if (option?.exec(previous)?.[0] === previous && !previous.endsWith('=')) return ['', word];
+    const start = option?.exec(word)?.[0];
+    return start === undefined || start === word ? undefined : [start, word.slice(start.length)];
+  };
+  if (word === '') return word;
+  const password = valueOf(passwordOption);
+  if (password !== undefined) {
+    const user = /u|U/.test(password[0] || previous) ? (/^[^:]+:(?=.)/.exec(password[1])?.[0] ?? '') : '';
+    return password[0] + user + mask(new Secret(password[1].slice(user.length)));
+  }
+  const [start, line] = valueOf(headerOption) ?? (looksLikeHeader.test(word) ? ['', word] : ['', '']);
+  const [, header, content = ''] = /^([\w-]+:(?!\/\/)\s*)(\S.*)$/s.exec(line) ?? [];
+  if (header !== undefined) return start + header + mask(new Secret(content, false));
+  const variable = valueOf(variableOption);
+  if (variable?.[1].includes('=') === true) return variable[0] + maskVariable(variable[1], mask);
+  if (headerOption.test(word) || headerOption.test(previous)) return maskUrls(word, mask);
+  if (/^--?[\w-]{2,}$/.test(previous) && !word.startsWith('-') && isSecretName(previous.replace(/^-+/, '')))
+    return mask(new Secret(word));
+  const isScript = /\s/.test(word) && !isSecretName(/^-*([\w.-]+)=/.exec(word)?.[1] ?? '');
+  return isScript ? maskScript(word, mask) : maskOptions(word, mask);
+}
+
+/** A header that is passed without a known option. */
+const looksLikeHeader = /^(?:(?:X-[\w-]+|[\w-]*(?:Authorization|Cookie|Token|Key)):|[A-Z]\w*(?:-\w+)+: )/;
+
+/** A password in a list such as `user=a,password=b` extends to the next option. */
+const maskOptions = (word: string, mask: Mask): string =>
+  word
+    .split(/(?<=[,;])(?=[\w.-]+=)/)
+    .map((option) => {
+      const [, start = '', name = '', value = '', end = ''] = /^(-*([\w.-]+)=)(.+?)([,;]?)$/s.exec(option) ?? [];
+      return isSecretName(name) ? start + mask(new Secret(value)) + end : maskUrls(option, mask);
+    })
+    .join('');
+
+/** A user name without a password is an access token, except for SSH. Any value in a query may be a key or a signature. */
+function maskUrls(word: string, mask: Mask): string {
+  const [, scheme, credentials, rest = ''] =
+    /^(.*?:\/\/)(?:([^/:]*:(?!\d*\/).*|[^/]+)@)?(.*)$/s.exec(word) ?? ([] as readonly undefined[]);
+  const query = (text: string): string =>
+    text.replaceAll(/([?&]([\w.%[\]-]+)=)([^&]+)/g, (whole, start: string, name: string, value: string) =>
+      scheme !== undefined || isSecretName(name) ? start + mask(new Secret(value, isSecretName(name))) : whole,
+    );
+  if (scheme === undefined) return query(word);
+  if (credentials === undefined) return scheme + query(rest);
+  const user = /^[^:]*:(?=.)/s.exec(credentials)?.[0] ?? (scheme.endsWith('ssh://') ? credentials : '');
+  const secret = credentials.slice(user.length);
+  return `${scheme}${user}${secret === '' ? '' : mask(new Secret(secret))}@${query(rest)}`;
+}
