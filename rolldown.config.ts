@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { type BuildOptions, defineConfig, type Plugin } from 'rolldown';
 import { shellBuilds } from './packages/cli/start/build.ts';
 import { pageBuild, pagePackages } from './packages/console/page/build.ts';
-import { launcher } from './packaging/launcher.ts';
+import { hideArguments, launcher } from './packaging/launcher.ts';
 import { bundledLicenses } from './packaging/licenses.ts';
 import { buildVersion } from './packaging/version.ts';
 
@@ -76,6 +76,8 @@ const recordOpenFiles = 'SYSTOLE_OPEN_FILES=$(ulimit -Sn)';
 const launchers: Readonly<Record<string, string>> = {
   systoled: launcher(`${recordOpenFiles} ${daemonEnvironment}`, daemonOptions),
   'systole-remote': launcher(recordOpenFiles),
+  systole: launcher(hideArguments),
+  crm: launcher(hideArguments),
 };
 
 /** Files that are copied unchanged. */

@@ -77,8 +77,7 @@ describe('a two-node cluster', skipIf(notHere), () => {
     }
 
     await lab.addMachine('n3');
-    await lab.systole('n1', 'cluster', 'token', '--single-use'); // replaced by the next one
-    const token = await lab.file('token', await lab.systole('n1', 'cluster', 'token', '--single-use'));
+    const token = await lab.file('token', await lab.systole('n1', 'cluster', 'token'));
     const joinWith = (name: string, own: string) =>
       shell(
         'n3',

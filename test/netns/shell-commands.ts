@@ -81,7 +81,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   of('--dry-run cluster add n4', { says: /would add n4 in standby/ }),
   of('cluster cancel', { says: /no procedure is in progress/ }),
   fails('cluster invite --expires 48h', 2, /at most 24h/),
-  of('cluster token --revoke', { says: /no single-use token is open/ }),
+  of('cluster token --revoke', { says: /no token is open/ }),
   fails('cluster address n2 10.77.0.99', 1, /10.77.0.99 is not an address of this machine/),
   of('cluster wait_for_startup'),
   fails('bogus', 2, /unknown command "bogus"/),
@@ -438,7 +438,8 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   of('options save'),
   of('completion bash', { says: /complete -F/ }),
   of('complete resource mo', { says: /^move/ }),
-  asks('cluster token', /systole1\./),
+  asks('cluster token', /systole-once1\./),
+  of('cluster token --revoke', { says: /revoked 1 token/ }),
   // No node is absent, so forcing quorum changes nothing.
   of('--force quorum force'),
   of('cluster stop', { says: /leaving the cluster/ }),

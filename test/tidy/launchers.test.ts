@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import process from 'node:process';
 import { expect, onTestFinished, test } from 'vitest';
-import { launcher } from '../../packaging/launcher.ts';
+import { restoredArguments } from '../../packages/cli/src/shell/hidden-arguments.ts';
+import { hideArguments, launcher } from '../../packaging/launcher.ts';
 
 const linesWith = (pattern: string): readonly string[] =>
   execFileSync('git', ['grep', '-E', pattern, '--', 'packages', 'packaging', ':!*/test/*', ':!*/contract/*'], {
@@ -27,6 +28,26 @@ test("a built program's arguments never make Node.js load a module", () => {
   expect(run('--env-file', 'env', '--', 'a b')).toMatchObject({ status: 0, stdout: '--env-file,env,--,a b\n' });
   for (const option of ['--experimental-config-file=node.config.json', '--experimental-default-config-file'])
     expect(run('status', option)).toMatchObject({ status: 2, stdout: '' });
+});
+
+test("the shell's secret arguments are not in the process table, and it still receives them", () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'systole-launcher-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  writeFileSync(
+    join(cwd, 'program'),
+    `${launcher(hideArguments)}\nconsole.log(JSON.stringify([process.argv.slice(2), process.env]));\n`,
+  );
+  const secrets = ['systole-join1.Zebra', 'systole1.Zebra', 'A=Zebra', 'https://Zebra@a', `curl -H 'A: "Zebra"'\n$x`];
+  const args = ['', '*', '******', ...secrets, 'set', 'passwd', 'Zebra', 'set', 'web', '--env'];
+  const output = execFileSync('/bin/sh', ['program', ...args], {
+    cwd,
+    env: { PATH: dirname(process.execPath) },
+    encoding: 'utf8',
+  });
+  const [shown, environment] = JSON.parse(output) as [readonly string[], NodeJS.ProcessEnv];
+  expect(shown).toEqual(args.map((word) => (word.includes('Zebra') ? '******' : word)));
+  expect(restoredArguments(shown, environment)).toEqual(args);
+  expect(JSON.stringify(environment)).not.toContain('Zebra');
 });
 
 test('shebang lines and shell scripts end the options of Node.js with --', () => {

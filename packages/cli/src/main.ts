@@ -6,6 +6,7 @@ import process from 'node:process';
 import { version } from '@systole/kernel/version';
 import { Context, findSocket } from './shell/context.ts';
 import { exitStatus, reportFailure } from './shell/failure.ts';
+import { restoredArguments } from './shell/hidden-arguments.ts';
 import { readOptions } from './shell/options.ts';
 import { topOf } from './interpreter/command-tree.ts';
 import { unquoted } from './interpreter/find.ts';
@@ -49,4 +50,4 @@ async function run(args: readonly string[]): Promise<void> {
 // Top-level await is unavailable because the built shell is a script. Default to failure, in case the event loop
 // empties before the command finishes.
 process.exitCode = exitStatus.failed;
-void run(process.argv.slice(2));
+void run(restoredArguments(process.argv.slice(2), process.env));

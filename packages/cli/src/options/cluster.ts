@@ -42,17 +42,14 @@ export const initOptions = [
 ] as const;
 
 export const joinOptions = [
-  [
-    '--token-file FILE',
-    'read the token from a file, which keeps it out of the process list; - as FILE or TOKEN is standard input',
-  ],
+  ['--token-file FILE', 'read the token from a file; - as FILE or TOKEN is standard input'],
   ...nodeOptions,
 ] as const;
 
 export const tokenOptions = [
-  ['--single-use', 'print a token that works once, and expires'],
-  ['--expires DURATION', 'lifetime of a single-use token (default: 15m; at most 24h)'],
-  ['--port N', 'TCP port for a single-use token (default: 5405)'],
+  ['--single-use', 'the default: the token works once'],
+  ['--expires DURATION', 'lifetime of the token (default: 15m; at most 24h)'],
+  ['--port N', 'TCP port to listen on (default: 5405)'],
   ['--revoke', 'revoke the invitations and unused single-use tokens of this node'],
   directoryOption,
 ] as const;

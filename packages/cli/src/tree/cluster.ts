@@ -48,12 +48,12 @@ export const cluster: Level = {
       word: 'join',
       summary: 'add this machine to an existing cluster',
       safety: { simulatedAs: 'procedure add' },
-      usage: ['{TOKEN | --token-file FILE} [--address ADDRESS | --interface NAME] [OPTION …]'],
+      usage: ['[TOKEN | - | --token-file FILE] [--address ADDRESS | --interface NAME] [OPTION …]'],
       details:
         'With a token from "cluster init --watchdog", "cluster init --start" or "cluster invite", adds this machine to the cluster, ' +
         'and starts the daemon now and at boot. If the cluster uses a watchdog, Systole can then reset this machine. ' +
         'A failed join is rolled back.\n\nWith any other token, only writes the configuration file and the cluster key. ' +
-        'If the cluster has several links, give one address per link, separated by commas.',
+        'If the cluster has several links, give one address per link, separated by commas.\n\nOn a terminal, it prompts for a missing token.',
       options: joinOptions,
       arguments: [any('TOKEN', 'text')],
       isRaw: true,
@@ -66,8 +66,8 @@ export const cluster: Level = {
       safety: 'harmless',
       details:
         'Each machine that runs the command is added to the cluster, sets up a watchdog if this node has one, and starts its daemon. ' +
-        'The token does not contain the cluster key, but lets anyone obtain it, over TLS. This node listens on a TCP port until ' +
-        'the token expires, the machine reboots, or you run "systole cluster token --revoke".',
+        'The token does not contain the cluster key, but lets root on any machine obtain it, over TLS. This node listens on a TCP port until ' +
+        'the token expires, the machine reboots, the key is rotated, or you run "systole cluster token --revoke".',
       options: inviteOptions,
       arguments: [any('OPTION', 'text')],
       isRaw: true,
@@ -75,13 +75,12 @@ export const cluster: Level = {
     },
     {
       word: 'token',
-      summary: 'print the join token for adding nodes',
+      summary: 'print a single-use token with which a machine joins',
       safety: 'harmless',
-      usage: ['[--single-use [--expires DURATION] [--port N]] [--dir DIRECTORY]', '--revoke'],
+      usage: ['[--expires DURATION] [--port N] [--dir DIRECTORY]', '--revoke'],
       details:
-        'The plain token contains the cluster key, and is valid until the key is rotated. A single-use token does not: ' +
-        'the new machine exchanges it for the key over TLS, on a TCP port that this node opens until then. ' +
-        'A new single-use token replaces an unused one on the same port.',
+        'The token does not contain the cluster key. Root on the new machine exchanges it for the key over TLS, on a TCP port ' +
+        'that this node opens until then. Print one token for each machine.',
       options: tokenOptions,
       arguments: [any('OPTION', 'text')],
       isRaw: true,
@@ -90,7 +89,7 @@ export const cluster: Level = {
     {
       word: 'serve-token',
       isHidden: true,
-      summary: 'serve a token that expires; used by cluster invite and cluster token --single-use',
+      summary: 'serve a token that expires; used by cluster invite and cluster token',
       safety: 'harmless',
       arguments: [],
       run: async (context) => (await import('../commands/cluster/admit.ts')).serve(context),

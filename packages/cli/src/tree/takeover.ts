@@ -29,7 +29,7 @@ export const takeover: Level = {
       safety: 'takeover',
       details:
         'On the first node, reads corosync.conf, starts the daemon and prints the "takeover begin TOKEN" command ' +
-        'to run on the other nodes. Use --dry-run to preview the configuration file.',
+        'to run on the other nodes. With - as TOKEN, it prompts for the token or reads standard input. Use --dry-run to preview the configuration file.',
       arguments: [optional('TOKEN', 'text')],
       run: async (context, args) => (await import('../commands/takeover/begin.ts')).begin(context, args),
     },

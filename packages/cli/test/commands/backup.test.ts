@@ -1,20 +1,9 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { type Backup, packBackup, unpackBackup } from '../../src/commands/backup/archive.ts';
 import { restoredSettings, type RestoreTarget } from '../../src/commands/backup/restored-settings.ts';
 import { testSettings } from '../../src/commands/backup/test-cluster.ts';
-import {
-  markerOf,
-  newInvitation,
-  redeem,
-  revokeOffers,
-  serveOffer,
-  writeInvitation,
-} from '../../src/commands/cluster/invitation.ts';
 
 const backup: Backup = {
   cluster: 'web',
@@ -133,37 +122,5 @@ describe("another node's settings", () => {
     expect(() => restored({ local, peers: [all.toReversed()] })).toThrow('gives n3 the address 10.9.0.1');
     expect(() => restored({ local, peers: [all.slice(1)] })).toThrow('needs 3 addresses');
     expect(() => restored({ local, peers: [all, all] })).toThrow('at most one --peers per unicast link (1)');
-  });
-});
-
-describe('a single-use join token', () => {
-  async function offered(lifetimeMs: number) {
-    const invitation = newInvitation('127.0.0.1', 0, lifetimeMs);
-    const file = join(mkdtempSync(join(tmpdir(), 'systole-token-')), 'systole.yaml');
-    onTestFinished(() => rmSync(dirname(file), { recursive: true }));
-    const { port, finished } = await serveOffer({ ...invitation, token: 'the real token', marker: markerOf(file, 0) });
-    return { invitation: { ...invitation, port }, finished, file };
-  }
-
-  test('works once, and is not spent by a client with the wrong secret', async () => {
-    const { invitation, finished } = await offered(60_000);
-    await expect(redeem(writeInvitation({ ...invitation, secret: '00'.repeat(32) }))).rejects.toThrow('join token');
-    expect(await redeem(writeInvitation(invitation))).toBe('the real token');
-    await finished;
-    await expect(redeem(writeInvitation(invitation))).rejects.toThrow('has already been used');
-  });
-
-  test('can be revoked, which closes its port', async () => {
-    const { invitation, finished, file } = await offered(60_000);
-    expect(await revokeOffers(file, 5405)).toBe(0);
-    expect(await revokeOffers(file)).toBe(1);
-    await finished;
-    await expect(redeem(writeInvitation(invitation))).rejects.toThrow('revoked');
-  });
-
-  test('expires', async () => {
-    const { invitation, finished } = await offered(-1);
-    await finished;
-    await expect(redeem(writeInvitation(invitation))).rejects.toThrow('expired');
   });
 });

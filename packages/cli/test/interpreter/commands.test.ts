@@ -89,14 +89,13 @@ describe('commands', () => {
     visit(root);
   });
 
-  test.each([
-    'cluster join TOKEN --revoke',
-    'cluster token --expires 5m',
-    'configure get-property --false maintenance-mode',
-  ])('refuse an option that would have no effect: %s', async (line) => {
-    const context = new Context(readOptions([]).options, quietTerminal, '/nowhere');
-    await expect(runWords(context, top, line.split(' '))).rejects.toThrow(/Unknown option|requires --single-use/);
-  });
+  test.each(['cluster join TOKEN --revoke', 'configure get-property --false maintenance-mode'])(
+    'refuse an option that would have no effect: %s',
+    async (line) => {
+      const context = new Context(readOptions([]).options, quietTerminal, '/nowhere');
+      await expect(runWords(context, top, line.split(' '))).rejects.toThrow(/Unknown option/);
+    },
+  );
 
   test('come only from the given tree', async () => {
     const hello: Command = { word: 'hello', summary: 'greet', safety: 'read-only', arguments: [], run: () => 4 };

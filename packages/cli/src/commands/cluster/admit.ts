@@ -2,7 +2,6 @@
  * `systole cluster invite`, and the inviting node's side of a join: it runs `cluster add` for the new machine, and
  * `cluster remove` if the machine does not join after all.
  */
-import { resolve } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { allPrimitives, type Configuration, fenceDevicesIn } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
@@ -18,18 +17,10 @@ import { nodeFilePath } from '../../shell/node-file.ts';
 import { clusterSettings, execute, startRun } from '../../shell/procedure.ts';
 import { contactWith, Conversation, type Exchanges, type Request } from './enrollment.ts';
 import { firewallAdvice, localFirewallRules } from './firewall.ts';
-import {
-  markerOf,
-  newInvitation,
-  readLifetime,
-  readPort,
-  revokeOffers,
-  serveFromInput,
-  startOffer,
-  writeInvitation,
-} from './invitation.ts';
+import { newInvitation, readLifetime, readPort, writeInvitation } from './invitation.ts';
 import { hostOf, type NodeFiles, PORT, readNode, tokenOf, watchdogOf, writeToken } from './join-token.ts';
 import { checkNodeName, notesAfterJoin } from './member-steps.ts';
+import { exposedLifetimeMs, revokeOffers, serveFromInput, startOffer } from './token-server.ts';
 
 /** How long a new machine may take to start its daemon and to join. Other machines wait meanwhile. */
 const clientTimeoutMs = 180_000;
@@ -52,13 +43,15 @@ export async function openInvitation(
   await checkInvitable(context, node);
   const invitation = newInvitation(hostOf(node), port, lifetimeMs);
   if (context.options.isDryRun) throw new DryRunStop();
-  if ((await revokeOffers(node.file, port)) > 0) context.remark('the previous token on this port is no longer valid');
-  await startOffer({ ...invitation, marker: markerOf(resolve(node.file), port) }, ['--config', node.file]);
+  if ((await revokeOffers(node.file, port)) > 0)
+    context.remark('the previous invitation on this port is no longer valid');
+  await startOffer(node.file, { ...invitation, keyFile: node.keyFile, key: node.key });
   const rules = localFirewallRules(port);
   if (rules.length > 0) context.remark(`note: a firewall is active. ${firewallAdvice('this machine', port, rules)}`);
   const token = writeInvitation(invitation, true);
   const text =
     `Keep this token secret. It is valid for ${lifetime}, or until this machine reboots; "systole cluster invite" prints a new one.\n` +
+    `After its first use as an argument, it lasts at most ${exposedLifetimeMs / 60_000} minutes. Without the argument, the command prompts for it.\n` +
     `On each additional machine, run:\n  systole cluster join ${token}`;
   return { token, expiresAt: invitation.expiresAt, text };
 }
@@ -81,15 +74,18 @@ async function checkInvitable(context: Context, { settings }: NodeFiles): Promis
 }
 
 /** The hidden command `cluster serve-token`. */
-export const serve = (context: Context): Promise<void> => serveFromInput((socket) => admit(context, socket));
+export const serve = (context: Context): Promise<void> =>
+  serveFromInput((socket, onExposed) => admit(context, socket, onExposed));
 
-async function admit(context: Context, socket: Duplex): Promise<void> {
+async function admit(context: Context, socket: Duplex, onExposed: () => void): Promise<void> {
   const conversation = new Conversation(socket, clientTimeoutMs);
   const admission = new Admission(context);
   const respond = (request: Request): Promise<object> =>
     admission.handle(request).catch((error: unknown) => ({ error: (error as Error).message }));
-  for (let request = await conversation.receive(); request !== undefined; request = await conversation.receive())
+  for (let request = await conversation.receive(); request !== undefined; request = await conversation.receive()) {
+    if ('isTokenExposed' in request && request.isTokenExposed === true) onExposed();
     conversation.send(await respond(request as Request));
+  }
   conversation.close();
   // Nobody is left to receive an error. The status shows the offline node or the failed procedure.
   await respond({ type: 'cancel' });

@@ -9,7 +9,12 @@ import { isJson, SystoleError } from '@systole/kernel';
 export interface Exchanges {
   /** Lists the machine as a node in standby. */
   readonly add: {
-    readonly request: { readonly node: string; readonly addresses: readonly string[] };
+    readonly request: {
+      readonly node: string;
+      readonly addresses: readonly string[];
+      /** The token was an argument of the command, where other users could read it. */
+      readonly isTokenExposed?: boolean;
+    };
     readonly response: { readonly token: string; readonly inviter: string; readonly online: readonly string[] };
   };
   /** Asks whether the machine's heartbeats arrive. */

@@ -95,7 +95,12 @@ async function enableWatchdogFencing(context: Context, fencingS: number): Promis
   );
 }
 
-export async function joinCluster(context: Context, text: string, given: NodeValues): Promise<void> {
+export async function joinCluster(
+  context: Context,
+  text: string,
+  given: NodeValues,
+  isTokenExposed: boolean,
+): Promise<void> {
   const invitation = readInvitation(text);
   checkStartable(context, given);
   if (context.options.isDryRun)
@@ -114,7 +119,7 @@ export async function joinCluster(context: Context, text: string, given: NodeVal
     if (address === undefined)
       throw new UsageError(`interface ${given.interface ?? ''} does not exist, or has no address`);
     const node = given.node ?? shortHostName();
-    const token = await enroll(context, conversation, node, { ...given, address });
+    const token = await enroll(context, conversation, { node, isTokenExposed }, { ...given, address });
     const joined = `${node} (${address}) has joined cluster ${token.cluster}, and starts at boot.`;
     const { nodes, notes } = await conversation.ask('complete', {}).catch((error: unknown) => {
       const message = `${joined} It may still be in standby: ${(error as Error).message}\nCheck systole status, then run: systole node online ${node}`;
@@ -131,10 +136,10 @@ export async function joinCluster(context: Context, text: string, given: NodeVal
 async function enroll(
   context: Context,
   conversation: Conversation,
-  node: string,
+  { node, isTokenExposed }: { readonly node: string; readonly isTokenExposed: boolean },
   values: NodeValues & { readonly address: string },
 ): Promise<Token> {
-  const request = { node, addresses: values.address.split(',') };
+  const request = { node, addresses: values.address.split(','), isTokenExposed };
   const added = await interruptible(conversation.ask('add', request), 'interrupted');
   try {
     const token = readToken(added.token);
@@ -159,12 +164,15 @@ function unreachable({ host, port, expiresAt }: Invitation, { code, message }: N
   const refused = (...lines: readonly string[]): SystoleError => new SystoleError('refused', lines.join('\n'));
   if (Date.now() >= Date.parse(expiresAt)) return refused(`the join token expired at ${expiresAt}`, renew);
   if (code === 'ECONNRESET' || code?.startsWith('ERR_SSL') === true)
-    return refused(`${host} does not accept this token; it has been replaced by a newer one`, renew);
+    return refused(
+      `${host} does not accept this token; it was revoked or replaced, or has expired after its use as an argument`,
+      renew,
+    );
   const failure = `cannot connect to TCP port ${port} of ${host} (${code ?? message})`;
   const advice = firewallAdvice(host, port);
   return code === 'ECONNREFUSED'
     ? refused(
-        `${failure}: the token was revoked, that machine has rebooted, or a firewall rejects the connection`,
+        `${failure}: the token was revoked or has expired, that machine has rebooted, or a firewall rejects the connection`,
         renew,
         advice,
       )

@@ -106,6 +106,7 @@ interface NodeFile extends FileSettings {
 export interface NodeFiles {
   readonly file: string;
   readonly settings: NodeFile;
+  readonly keyFile: string;
   /** The content of the key file. */
   readonly key: string;
 }
@@ -114,11 +115,12 @@ export async function readNode(file: string): Promise<NodeFiles> {
   const { parse } = await import('yaml');
   return withErrorContext('notFound', 'this machine is not a cluster node', () => {
     const settings = (parse(readFileSync(file, 'utf8'), skipEmptySections) ?? {}) as NodeFile;
-    return { file, settings, key: readFileSync(resolve(dirname(file), settings.key ?? 'key'), 'utf8') };
+    const keyFile = resolve(dirname(file), settings.key ?? 'key');
+    return { file, settings, keyFile, key: readFileSync(keyFile, 'utf8') };
   });
 }
 
-export function tokenOf({ file, settings, key }: NodeFiles): Token {
+export function tokenOf({ file, settings, key }: Omit<NodeFiles, 'keyFile'>): Token {
   const [link = {}] = settings.links ?? [];
   // Peer addresses are listed in the same order as the node names.
   const at = Math.max(0, settings.nodes?.indexOf(settings.node ?? '') ?? 0);
@@ -148,8 +150,8 @@ export function tokenOf({ file, settings, key }: NodeFiles): Token {
 /** The address at which new machines reach this node. */
 export function hostOf({ settings }: NodeFiles): string {
   const [link = {}] = settings.links ?? [];
-  const host = link.address ?? addressOfInterface(link.interface);
-  if (host === undefined) throw new SystoleError('refused', 'this kind of token requires a link with an address');
+  const host = settings.messaging === 'corosync' ? hostname() : (link.address ?? addressOfInterface(link.interface));
+  if (host === undefined) throw new SystoleError('refused', 'a join token requires a link with an address');
   return host;
 }
 

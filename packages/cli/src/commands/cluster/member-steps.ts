@@ -40,7 +40,7 @@ export function stepsToJoin(change: MemberChange, addresses: readonly string[], 
       ? ['Give it a slot on the witness disk: systoled --config /etc/systole/systole.yaml --make-witness']
       : []),
     ...fenceDeviceSteps(change, isReplacement),
-    `Print a join token on this node: systole cluster token${isOverCorosync ? '' : ' --single-use'}`,
+    'Print a join token on this node: systole cluster token',
     `On ${node}, run: systole cluster join TOKEN --node ${node}${isOverCorosync ? '' : ` --address ${address}`}`,
     ...(usesWatchdog(configuration)
       ? [`On ${node}, set up the watchdog as on the other nodes: systole sbd configure watchdog-device=DEVICE`]

@@ -1,5 +1,5 @@
 /** `systole cluster init`, `join` and `token`: sets up a machine as a cluster node. */
-import { join as joinPath, resolve } from 'node:path';
+import { join as joinPath } from 'node:path';
 import { counted, formatDuration } from '@systole/kernel';
 import { initOptions, joinOptions, tokenOptions } from '../../options/cluster.ts';
 import { durationArgument } from '../../shell/arguments.ts';
@@ -8,17 +8,16 @@ import { readPacked } from '../../shell/compressed-file.ts';
 import type { Context } from '../../shell/context.ts';
 import { DryRunStop } from '../../shell/dry-run.ts';
 import { UsageError } from '../../shell/failure.ts';
+import { readSecret } from '../../shell/secret-input.ts';
 import { detectPlatform } from '../../host/platform.ts';
 import {
   isInvitation,
   isReusable,
-  markerOf,
   newInvitation,
+  readInvitation,
   readLifetime,
   readPort,
   redeem,
-  revokeOffers,
-  startOffer,
   writeInvitation,
 } from './invitation.ts';
 import {
@@ -36,6 +35,7 @@ import { newKey } from './key-file.ts';
 import { withLocalAddress } from './local-address.ts';
 import { checkMachine, DIRECTORY, networkNotes, type NodeValues, writeNodeFiles } from './node-files.ts';
 import { preflight } from './preflight.ts';
+import { revokeOffers, startOffer } from './token-server.ts';
 import { resetWarning } from './watchdog-setup.ts';
 
 /** Default multicast group, from the administratively scoped range (RFC 2365). */
@@ -111,13 +111,19 @@ export async function join(context: Context, args: readonly string[]): Promise<v
   const { 'token-file': tokenFile } = values;
   const [word, extra] = tokenFile === undefined ? positionals : [tokenFile, ...positionals];
   if (extra !== undefined) throw new UsageError('cluster join: expected only one token');
-  const text = word === '-' || tokenFile !== undefined ? readPacked(word ?? '').trim() : word;
-  if (text === undefined)
-    throw new UsageError('cluster join: missing argument TOKEN', '  usage: systole cluster join TOKEN');
-  if (isReusable(text)) return (await import('./form.ts')).joinCluster(context, text, values);
+  if (word === undefined && !context.terminal.isInteractive)
+    throw new UsageError('cluster join: missing argument TOKEN', '  usage: systole cluster join [TOKEN | -]');
+  const isArgument = tokenFile === undefined && word !== undefined && word !== '-';
+  const text = isArgument
+    ? word
+    : (word === undefined || word === '-' ? readSecret(context, 'Join token') : readPacked(word)).trim();
+  if (isReusable(text)) return (await import('./form.ts')).joinCluster(context, text, values, isArgument);
   // A single-use token is spent only after the mistakes that can be found without it.
   checkMachine(values);
-  const placed = isInvitation(text) ? await withLocalAddress(context, values) : values;
+  const placed =
+    isInvitation(text) && readInvitation(text).isOverCorosync !== true
+      ? await withLocalAddress(context, values)
+      : values;
   if (isInvitation(text) && context.options.isDryRun)
     return context.answer({ isDryRun: true }, 'would join the cluster; the single-use token has not been used');
   const token = readToken(isInvitation(text) ? await redeem(text) : text);
@@ -146,32 +152,25 @@ async function setUp(
   return file;
 }
 
-/** Prints the join token of this machine's cluster. */
+/** Prints a single-use join token. */
 export async function token(context: Context, args: readonly string[]): Promise<void> {
   const { values } = readCommandOptions(args, tokenOptions);
-  if (values['single-use'] !== true) {
-    if (values.expires !== undefined) throw new UsageError('--expires requires --single-use');
-    if (values.port !== undefined) context.remark('warning: --port is ignored without --single-use');
-  }
   const file = context.options.config ?? joinPath(values.dir ?? DIRECTORY, 'systole.yaml');
   const node = await readNode(file);
   if (values.revoke === true) {
     if (values['single-use'] === true) throw new UsageError('--revoke cannot be combined with --single-use');
     if (context.options.isDryRun) throw new DryRunStop();
     const revoked = await revokeOffers(file);
-    return context.answer(
-      { revoked },
-      revoked === 0 ? 'no single-use token is open' : `revoked ${counted(revoked, 'token')}`,
-    );
+    return context.answer({ revoked }, revoked === 0 ? 'no token is open' : `revoked ${counted(revoked, 'token')}`);
   }
-  const result = writeToken(tokenOf(node));
-  if (values['single-use'] !== true) return context.answer({ token: result }, result);
-  const host = hostOf(node);
-  const invitation = newInvitation(host, readPort(values.port), readLifetime(values.expires ?? '15m'));
+  const real = tokenOf(node);
+  const invitation = {
+    ...newInvitation(hostOf(node), readPort(values.port), readLifetime(values.expires ?? '15m')),
+    ...(real.isOverCorosync === true && { isOverCorosync: true as const }),
+  };
   if (context.options.isDryRun) throw new DryRunStop();
-  const { port, expiresAt } = invitation;
-  if ((await revokeOffers(file, port)) > 0) context.remark('the previous token on this port is no longer valid');
-  await startOffer({ ...invitation, token: result, marker: markerOf(resolve(file), port) });
+  const { host, port, expiresAt } = invitation;
+  await startOffer(file, { ...invitation, token: writeToken(real), keyFile: node.keyFile, key: node.key });
   context.remark(`valid once, until ${expiresAt}; the new machine must be able to reach TCP port ${port} of ${host}`);
   context.answer({ token: writeInvitation(invitation), expiresAt }, writeInvitation(invitation));
 }

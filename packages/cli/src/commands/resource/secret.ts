@@ -8,6 +8,7 @@ import { SecretFiles, secretMark, secretsDirectory } from '../../host/secret-fil
 import { changeConfiguration } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
+import { readSecret } from '../../shell/secret-input.ts';
 import { readValue, withValue } from '@systole/language/model/values';
 import { findResource } from '@systole/language/edits/find';
 import type { Item } from '@systole/language/model/items';
@@ -41,7 +42,7 @@ export async function secret(
       return check(context, files, resource, parameter, configured);
     case 'set':
     case 'stash': {
-      const value = action === 'stash' ? configured : (given ?? context.terminal.readInput().replace(/\n$/, ''));
+      const value = action === 'stash' ? configured : (given ?? readSecret(context, parameter));
       if (value === undefined) throw new SystoleError('notFound', `${resource} has no parameter ${parameter} to stash`);
       if (value === secretMark) throw new SystoleError('refused', `${parameter} of ${resource} is already a secret`);
       if (context.options.isDryRun) {

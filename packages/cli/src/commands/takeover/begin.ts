@@ -21,6 +21,7 @@ import {
 import { corosyncGrace } from '@systole/takeover/corosync-grace';
 import { siteEnvironment } from '@systole/takeover/site-environment';
 import { newKey, writeKey } from '../cluster/key-file.ts';
+import { readSecret } from '../../shell/secret-input.ts';
 import { readToken, writeToken } from '../cluster/join-token.ts';
 import { DIRECTORY } from '../cluster/node-files.ts';
 import { networkPreflight } from '../cluster/preflight.ts';
@@ -37,7 +38,7 @@ export async function begin(context: Context, [text]: readonly string[]): Promis
   if (existsSync(file) && !isDone)
     throw new SystoleError('refused', `${file} already exists: this machine is already a Systole cluster node`);
   const { settings, notes } = await translated();
-  const joined = text === undefined ? undefined : readToken(text);
+  const joined = text === undefined ? undefined : readToken(text === '-' ? readSecret(context, 'Token').trim() : text);
   const environment = siteEnvironment(textOf);
   const hasEnvironment = Object.keys(environment.variables).length > 0;
   const environmentFile = join(DIRECTORY, 'environment');

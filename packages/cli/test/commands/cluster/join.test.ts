@@ -7,13 +7,16 @@ import { fileURLToPath } from 'node:url';
 import { joiningNote } from '@systole/api';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
+import { tokenKey } from '../../../src/commands/cluster/key-file.ts';
+import { freePort } from './free-port.ts';
 
 const program = fileURLToPath(new URL('../../../bin/systole.js', import.meta.url));
 
 test(
   'a join token gives a node the same key and network settings, and a second join is refused',
   { timeout: 120_000 },
-  () => {
+  async () => {
+    const port = await freePort();
     const directory = mkdtempSync(join(tmpdir(), 'systole-join-'));
     const systole = (node: string, line: string) =>
       spawnSync(
@@ -21,7 +24,7 @@ test(
         [
           program,
           ...line.split(' '),
-          ...(line === 'cluster token' ? [] : ['--node', node, '--address', '127.0.0.1']),
+          ...(line.startsWith('cluster token') ? [] : ['--node', node, '--address', '127.0.0.1']),
           '--dir',
           join(directory, node),
         ],
@@ -45,7 +48,15 @@ test(
       // Only the token of a cluster that has had quorum makes the new node wait for the configuration.
       expect(readdirSync(join(directory, 'n2'))).not.toContain('systole.yaml.member');
       writeFileSync(join(directory, 'n1', 'systole.yaml.member'), 'systole-member/1 harbour n1\n');
-      expect(systole('n3', `cluster join ${systole('n1', 'cluster token').stdout.trim()}`).status).toBe(0);
+      // A second token does not replace the first, and neither contains the key.
+      const tokens = [0, 1].map(() => systole('n1', `cluster token --expires 2m --port ${port}`).stdout.trim());
+      for (const [index, one] of tokens.entries()) {
+        expect(Buffer.from(one.split('.')[1] ?? '', 'base64url').toString()).not.toContain(
+          tokenKey(fileOf('n1', 'key')),
+        );
+        expect(systole(`n${3 + index}`, `cluster join ${one}`)).toMatchObject({ status: 0 });
+      }
+      expect(fileOf('n4', 'key')).toBe(fileOf('n1', 'key'));
       expect(fileOf('n3', 'systole.yaml.member')).toBe(joiningNote);
     } finally {
       rmSync(directory, { recursive: true, force: true });

@@ -27,7 +27,7 @@ test('a new node gets its fence device before it joins', () => {
   const steps = stepsToJoin(changeOf(device('power1', 'pcmk_host_list=n1')), ['10.0.0.3'], false);
   expect(steps.slice(0, 3)).toEqual([
     expect.stringContaining('Set up a fence device for n3'),
-    expect.stringContaining('cluster token --single-use'),
+    expect.stringContaining('cluster token'),
     expect.stringContaining('cluster join TOKEN --node n3 --address 10.0.0.3'),
   ]);
 });
