@@ -1,7 +1,7 @@
 /** A running resource cannot be renamed, because the cluster would start a second copy. */
 import { admitChange } from '@systole/admission/admit-change';
 import { type Cib, emptyCib } from '@systole/cib';
-import { refuseRename } from '@systole/language/edits/renamed-resources';
+import { refuseRename, secondNames } from '@systole/language/edits/renamed-resources';
 import { expect, test } from 'vitest';
 import { configured } from '../support.ts';
 
@@ -79,4 +79,27 @@ test('refuses to move an address from one resource to another in a single change
   expect(() => refuseSecondNames(before, swapped)).toThrow('vip is running on n1; renaming it to ip');
   expect(() => refuseSecondNames(cibOf(pair('10.0.0.1', '10.0.0.2')), swapped)).not.toThrow();
   expect(() => refuseSecondNames(before, cibOf(pair('10.0.0.3', '10.0.0.2')))).not.toThrow();
+});
+
+test.for([
+  ['its node is in maintenance', 'node n1 attributes maintenance=true\nnode n2', true],
+  ['removed resources are not stopped', 'property stop-removed-resources=false', true],
+  ['the cluster can stop it', '', false],
+  ['the whole cluster is in maintenance', 'property maintenance-mode=true', false],
+] as const)('a rename with a changed parameter while %s (%j) is refused: %s', ([, setting, isRefused]) => {
+  const cib = (script: string, running: readonly string[] = []): Cib => {
+    const plain = cibOf(script, running);
+    return {
+      ...plain,
+      configuration: configured(`${setting.startsWith('node') ? '' : 'node n1'}\n${setting}\n${script}`),
+    };
+  };
+  const refusal = (after: string, running = ['vip']): string | undefined =>
+    secondNames(cib(address('vip'), running), cib(after, running), 0)[0]?.text;
+  expect(refusal(address('ip', '10.0.0.2'))).toEqual(
+    isRefused ? expect.stringContaining('vip would keep running on n1') : undefined,
+  );
+  expect(refusal(address('ip', '10.0.0.2'), [])).toBeUndefined();
+  expect(refusal(`${address('ip', '10.0.0.2')} meta target-role=Stopped`)).toBeUndefined();
+  expect(refusal('primitive other Dummy')).toBeUndefined();
 });

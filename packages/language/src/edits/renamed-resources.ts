@@ -43,6 +43,39 @@ export function refuseRename(cib: Cib, from: string, to: string, now: number): v
 
 /** Running resources that the change would start again under another name. */
 export function secondNames(before: Cib, after: Cib, now: number): readonly Finding[] {
+  const renamed = sameServices(before, after, now);
+  return renamed.length > 0 ? renamed : unstoppedPredecessors(before, after, now);
+}
+
+/**
+ * A resource that is renamed and changed in one step is related to its successor only by its agent. The policy engine stops it
+ * first if it can. Otherwise it must start the successor anyway, because it cannot tell that from a failover of an unrelated resource.
+ */
+function unstoppedPredecessors(before: Cib, after: Cib, now: number): readonly Finding[] {
+  const idsIn = ({ configuration }: Cib) => new Set(allPrimitives(configuration.resources).map(({ id }) => id));
+  const [old, current] = [idsIn(before), idsIn(after)];
+  const [removed, added] = [old.difference(current), current.difference(old)];
+  if (removed.size === 0 || added.size === 0) return [];
+  const state = readClusterState(policyInput(after, 'recorded'), { now, timeZone: 'UTC' });
+  const successors = state.primitives.filter(
+    (one) => added.has(one.configId) && one.isManaged && one.targetRole !== 'Stopped' && !one.isFenceDevice,
+  );
+  return state.primitives.flatMap(({ configId: id, agent, activeNodes, isManaged, isBlocked }): readonly Finding[] => {
+    const isLeftRunning = activeNodes.length > 0 && (!isManaged || isBlocked);
+    const successor = successors.find((one) => one.agent.type === agent.type)?.configId;
+    if (!removed.has(id) || !isLeftRunning || successor === undefined) return [];
+    return [
+      {
+        level: 'error',
+        id,
+        text: `${id} would keep running on ${activeNodes.map(({ name }) => name).join(', ')}, because it is ${isBlocked ? 'blocked' : 'unmanaged or in maintenance'}, so ${successor}, which has the same agent, could be a second copy`,
+        advice: `Stop ${id} first. If the two are unrelated, delete ${id} and add ${successor} in separate changes`,
+      },
+    ];
+  });
+}
+
+function sameServices(before: Cib, after: Cib, now: number): readonly Finding[] {
   const [old, current] = [identities(before, after), identities(after, before)];
   const gained = new Map([...current].filter(([id, its]) => old.get(id) !== its).map(([id, its]) => [its, id]));
   const renamed = [...old].flatMap(([id, identity]) => {
