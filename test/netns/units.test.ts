@@ -21,11 +21,10 @@ primitive shop systemd:shop op monitor interval=5s
 primitive store systemd:store op monitor interval=5s
 primitive stack systemd:stack op monitor interval=5s
 primitive last ocf:systole:dummy
-group all shop store stack last
+group all shop store stack last meta prevent-external-start=false
 location first all 1: n2
 property fencing-enabled=false
 op_defaults timeout=100s
-rsc_defaults prevent-external-start=false
 `;
 
 const polling = { timeout: 90_000, interval: 1000 };
@@ -139,7 +138,7 @@ describe(
     });
 
     test('it holds without the daemon, also after a reboot, until "node unguard"', async () => {
-      expect((await cluster.trySh('n1', 'systole --force node unguard')).stderr).toContain('the daemon is running');
+      expect(await output('n1', 'systole --force node unguard')).toContain('the daemon is running');
       await sh('n1', 'systole --wait cluster stop; systole cluster disable');
       expect(await canStart()).toBe(false);
       await cluster.rebootMachine('n1');
@@ -184,8 +183,6 @@ describe(
 
     test('a unit is guarded by default', async () => {
       await sh('n2', 'systole --wait resource ban fresh n1');
-      expect(await output('n1', 'ls /run/systole-guard')).toBe('');
-      await sh('n2', 'systole --wait configure rsc_defaults prevent-external-start=');
       await expect.poll(canStart, polling).toBe(false);
     });
   },

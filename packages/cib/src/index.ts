@@ -183,7 +183,7 @@ export {
 export { type FastFailover, fastFailoverMinMs } from './configuration/fast-failover.ts';
 export * from './model/leases.ts';
 export { isServiceManaged, serviceFlags } from './configuration/service-flags.ts';
-export { fromDefaults } from './configuration/duplicates.ts';
+export { statesIn } from './configuration/agent-state.ts';
 export * from './configuration/floating-addresses.ts';
 export * from './configuration/local-data.ts';
 export * from './configuration/reachability.ts';

@@ -19,6 +19,7 @@ function summary(configuration: Configuration, id: string): string {
 }
 
 const harmless = 'primitive x ocf:heartbeat:Dummy meta allow-duplicates=true';
+const byDefault = 'rsc_defaults allow-duplicates=true\nprimitive x';
 const check = 'primitive ready ocf:systole:check params run=true\nclone checks ready';
 const ping = 'primitive ping ocf:pacemaker:ping\nclone pings ping';
 
@@ -29,14 +30,27 @@ test.for([
   ['', 'db', 'exclusive'],
   ['', 'unknown', 'exclusive'],
   ['group g db meta allow-duplicates=true', 'db', 'stateless'],
-  ['rsc_defaults allow-duplicates=true', 'db', 'stateless'],
-  ['rsc_defaults rule #uname eq n1 allow-duplicates=true', 'db', 'exclusive'],
+  ['rsc_defaults allow-duplicates=true', 'db', 'exclusive'],
+  [`${byDefault} ocf:systole:vip`, 'x', 'stateless'],
+  [`${byDefault} systemd:shop`, 'x', 'exclusive'],
+  [`${byDefault} systemd:shop\nclone p x`, 'p', 'stateless'],
+  [`${byDefault} ocf:systole:command\nclone p x`, 'p', 'stateless'],
+  [`${byDefault} ocf:pacemaker:controld\nclone p x`, 'p', 'exclusive'],
+  [`${byDefault} Filesystem params fstype=gfs2\nclone p x`, 'p', 'exclusive'],
+  [`${byDefault} Filesystem params fstype=nfs4`, 'x', 'stateless'],
+  ['primitive x Filesystem params fstype=xfs\ngroup g x db meta allow-duplicates=true', 'x', 'exclusive'],
+  ['primitive x Filesystem params fstype=xfs\ngroup g x db meta allow-duplicates=true', 'db', 'dependent group g x'],
+  ['primitive x systemd:mariadb\ngroup g x meta allow-duplicates=true', 'g', 'exclusive'],
+  ['rsc_template t ocf:heartbeat:mysql meta allow-duplicates=true\nprimitive x @t', 'x', 'exclusive'],
+  ['primitive x ocf:systole:redis\nclone p x meta promotable=true allow-duplicates=true', 'p', 'exclusive'],
+  ['primitive x systemd:mariadb meta allow-duplicates=true', 'x', 'stateless'],
+  ['rsc_defaults rule #uname eq n1 allow-duplicates=true\nprimitive x ocf:systole:vip', 'x', 'exclusive'],
   ['rsc_template t ocf:heartbeat:Dummy meta allow-duplicates=true\nprimitive x @t', 'x', 'stateless'],
-  ['group g db meta allow-duplicates=false\nrsc_defaults allow-duplicates=true', 'db', 'exclusive'],
-  ['rsc_defaults allow-duplicates=true\nclone p db meta promotable=true', 'db', 'exclusive'],
-  ['rsc_defaults allow-duplicates=true\nclone p db meta rule #uname eq n1 promotable=true', 'p', 'exclusive'],
-  ['rsc_defaults allow-duplicates=true promotable=true\nclone p db', 'p', 'exclusive'],
-  ['rsc_defaults allow-duplicates=true\nclone p db meta promotable=false', 'p', 'stateless'],
+  [`${byDefault} ocf:systole:vip\ngroup g x meta allow-duplicates=false`, 'x', 'exclusive'],
+  [`${byDefault} systemd:shop\nclone p x meta promotable=true`, 'x', 'exclusive'],
+  [`${byDefault} systemd:shop\nclone p x meta rule #uname eq n1 promotable=true`, 'p', 'exclusive'],
+  ['rsc_defaults allow-duplicates=true promotable=true\nprimitive x systemd:shop\nclone p x', 'p', 'exclusive'],
+  [`${byDefault} systemd:shop\nclone p x meta promotable=false`, 'p', 'stateless'],
   [
     'rsc_defaults allow-duplicates=true\nprimitive x ocf:systole:notify\nclone p x meta promotable=true',
     'p',

@@ -15,7 +15,7 @@ test('verify accepts a grace period with a power fence device', () => {
 });
 
 test('verify accepts an unused grace period in a cluster that needs no fencing', () => {
-  expect(findings('property fencing-enabled=false\nrsc_defaults allow-duplicates=true')).toEqual([]);
+  expect(findings('property fencing-enabled=false\ngroup g a meta allow-duplicates=true')).toEqual([]);
 });
 
 test.for([

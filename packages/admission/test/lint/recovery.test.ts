@@ -89,22 +89,9 @@ describe('allow-duplicates', () => {
   test.for([
     [`${mount('xfs')} meta allow-duplicates=true`, 'error: x stores data but has allow-duplicates=true'],
     [
-      `${mount('xfs')}\ngroup g x meta allow-duplicates=true`,
-      'error: x stores data but inherits allow-duplicates=true from g',
+      'primitive x systemd:postgresql@15-main meta allow-duplicates=true',
+      'error: x stores data but has allow-duplicates=true',
     ],
-    [
-      'rsc_template t ocf:heartbeat:mysql meta allow-duplicates=true\nprimitive x @t',
-      'error: x stores data but inherits allow-duplicates=true from t',
-    ],
-    [
-      `primitive x systemd:postgresql@15-main\n${defaults}`,
-      'error: x stores data but inherits allow-duplicates=true from rsc_defaults',
-    ],
-    [
-      'primitive x ocf:systole:redis\nclone c x meta promotable=true allow-duplicates=true',
-      'error: x stores data but inherits allow-duplicates=true from c',
-    ],
-    [`primitive x systemd:shop\n${defaults}`, 'warning: x inherits allow-duplicates=true from rsc_defaults'],
   ] as const)('is objected to in %j', ([script, expected]) => {
     expect(objections(script)).toEqual([expected]);
   });
@@ -113,6 +100,8 @@ describe('allow-duplicates', () => {
     `${mount('nfs4')}\nclone c x meta allow-duplicates=true`,
     'primitive x systemd:redis-server\nclone c x meta allow-duplicates=true',
     'primitive x systemd:shop meta allow-duplicates=true',
+    `${mount('xfs')}\ngroup g x meta allow-duplicates=true`,
+    `primitive x systemd:postgresql@15-main\n${defaults}`,
     `primitive x ocf:systole:redis\nclone c x meta promotable=true\n${defaults}`,
     `primitive x ocf:systole:vip params ip=10.0.0.101\nprimitive f stonith:fence_test\n${defaults}`,
     `${mount('xfs')}\ngroup g x meta allow-duplicates=false\n${defaults}`,

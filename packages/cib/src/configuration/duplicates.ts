@@ -7,6 +7,7 @@ import type { Configuration } from '../model/configuration.ts';
 import type { AgentName, Resource } from '../model/resources.ts';
 import { metaAttribute, unconditionalValues } from '../options/read.ts';
 import { references } from '../rules/references.ts';
+import { statesIn } from './agent-state.ts';
 import { makesPromotable, possiblePairs } from './possible-meta.ts';
 import { allPrimitives, membersOf, templatesIn } from './primitives.ts';
 
@@ -15,7 +16,7 @@ const name = 'allow-duplicates';
 /** Why a second copy is harmless. `from` is the resource or template that has the attribute, or `rsc_defaults`. */
 export type Allowance = { readonly type: 'allow-duplicates'; readonly from: string } | { readonly type: 'node-check' };
 
-export const fromDefaults = 'rsc_defaults';
+const fromDefaults = 'rsc_defaults';
 
 const agentId = (agent: AgentName | undefined): string => `${agent?.provider}:${agent?.type}`;
 
@@ -49,22 +50,31 @@ export function allowancesIn(configuration: Configuration): ReadonlyMap<string, 
     possiblePairs([...resource.meta, ...configuration.resourceDefaults], referenced).some(makesPromotable) &&
     !hasOnlyNotifyAgents(resource);
 
+  // Data is never exposed by inheritance, and a default covers only what is known to keep no state.
+  const stateOf = statesIn(configuration);
+  const reaches = (allowance: Allowance, resource: Resource, top: Resource): boolean => {
+    if (resource.kind !== 'primitive' || allowance.type !== name || allowance.from === resource.id) return true;
+    const state = stateOf(resource, top);
+    return allowance.from === fromDefaults ? state === 'none' : state !== 'data';
+  };
+
   const resolve = (isCheck: (agent: AgentName | undefined) => boolean): ReadonlyMap<string, Allowance> => {
     const allowances = new Map<string, Allowance>();
-    const visit = (resource: Resource, inherited: Setting): Allowance | false => {
+    const visit = (resource: Resource, top: Resource, inherited: Setting): Allowance | false => {
       // A bundle's containers and connections are not covered by its primitive's promise.
       if (resource.kind === 'template' || resource.kind === 'bundle') return false;
       const template = resource.kind === 'primitive' ? templates.get(resource.template ?? '') : undefined;
       const own =
         settingIn(resource.id, resource.meta) ?? (template && settingIn(template.id, template.meta)) ?? inherited;
-      const members = membersOf(resource).map((member) => visit(member, own));
+      const members = membersOf(resource).map((member) => visit(member, top, own));
       const byNature = resource.kind === 'primitive' && isCheck(resource.agent ?? template?.agent);
       const alone = own ?? (byDefault === false && byNature ? ({ type: 'node-check' } as const) : byDefault);
       const allowance = members.includes(false) ? false : (members[0] ?? alone);
-      if (allowance !== false) allowances.set(resource.id, allowance);
+      if (allowance === false || !reaches(allowance, resource, top)) return false;
+      allowances.set(resource.id, allowance);
       return allowance;
     };
-    for (const resource of configuration.resources) visit(resource, hasRoles(resource) ? false : undefined);
+    for (const resource of configuration.resources) visit(resource, resource, hasRoles(resource) ? false : undefined);
     return allowances;
   };
 

@@ -119,7 +119,7 @@ export const resourceMeta = {
   'allow-duplicates': {
     type: boolean,
     default: 'false',
-    help: 'A second copy does no harm, so the resource starts without quorum or fencing. Never set it on anything that stores data, or in rsc_defaults. Node checks imply it',
+    help: 'A second copy does no harm, so the resource starts without quorum or fencing. Never set it on anything that stores data. Databases and file systems do not inherit it. Node checks imply it',
   },
   'data-storage': {
     type: choice(['auto', 'none', 'local', 'shared', 'replicated']),

@@ -75,14 +75,13 @@ function resource(
     warmUpMs,
   }: ResourceSettings,
   priority: number,
-  { selfHealing, duplicatesByDefault }: ClusterSettings,
+  isSelfHealing = false,
 ): Resource {
   const meta = {
     ...(priority === 0 ? {} : { priority: String(priority) }),
     'resource-stickiness': String(stickiness),
     ...(migrationThreshold === 0 ? {} : { 'migration-threshold': String(migrationThreshold) }),
-    ...(selfHealing === true ? { 'self-healing': 'true' } : { 'failure-timeout': '20s' }),
-    ...(duplicatesByDefault === true && allowsDuplicates !== true && { 'allow-duplicates': 'false' }),
+    ...(isSelfHealing ? { 'self-healing': 'true' } : { 'failure-timeout': '20s' }),
     ...(allowsDuplicates === true && kind === 'clone' && { 'allow-duplicates': 'true', 'hot-standby': 'true' }),
     ...(warmUpMs === undefined ? {} : { 'health-check': checkFor(warmUpMs), 'health-check-timeout': '2s' }),
   };
@@ -304,7 +303,7 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
       ...remoteNames.map(remoteNode),
       ...handWritten.map((one, index) =>
         withTimeout(
-          withAddress(resource(one, fenceDelay === 'priority' && index === 0 ? 10 : 0, settings), one),
+          withAddress(resource(one, fenceDelay === 'priority' && index === 0 ? 10 : 0, settings.selfHealing), one),
           one.timeoutMs,
         ),
       ),

@@ -99,7 +99,7 @@ export interface ClusterSettings {
   /** How kernels report that part of a service has exited. If absent, only the next monitor detects it. */
   readonly hints?: HintKind;
   readonly resources: readonly ResourceSettings[];
-  /** `rsc_defaults allow-duplicates=true`, which fence devices inherit too. Resources with state opt out. */
+  /** `rsc_defaults allow-duplicates=true`, which fence devices inherit too. It must not affect resources with state. */
   readonly duplicatesByDefault?: boolean;
   /** Resources have `self-healing` instead of a `failure-timeout`. */
   readonly selfHealing?: boolean;
