@@ -247,7 +247,7 @@ test.for([
   [[clone('clone-max=1')], 'not replicated'],
   [[clone('requires=quorum')], 'does not require fencing'],
   [[clone('allow-duplicates=true')], undefined],
-  [['resource meta wiki-volume set allow-duplicates true'], 'stores data'],
+  [['configure primitive wiki-disk Filesystem meta allow-duplicates=true'], 'stores data'],
   [['configure property no-quorum-policy=ignore fencing-enabled=false'], 'both copies of wiki-data accept writes'],
   [['resource param wiki-volume set copies "n1,a,1,/dev/b n9,a,2,/dev/b"'], 'n9, which is not a node'],
 ] as const)('the configuration check after %j finds: %s', ([lines, text]) => {

@@ -3,8 +3,9 @@ import { execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { driverPath } from '@systole/ra';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { ownPlaces } from '../../../../test/support/executor.ts';
 import { LeaseGuards } from '../../src/host/leases/lease-guards.ts';
 import { uptimeMs, writeRenewal } from '../../src/host/leases/renewal.ts';
@@ -17,12 +18,14 @@ function hostOf(program = driverPath(ownPlaces(), 'lease-guard')) {
   const work = mkdtempSync(join(tmpdir(), 'systole-leases-'));
   const [directory, log] = [join(work, 'leases'), join(work, 'log')];
   const seen = { descriptor: undefined as number | undefined, leases: [] as string[], events: [] as string[] };
+  const detached = new Set<number>();
   writeFileSync(log, '');
   const open = (): LeaseGuards => {
     const guards = new LeaseGuards({
       directory,
       program,
       renewIn: (descriptor) => (seen.descriptor = descriptor),
+      detach: (pid) => (detached.add(pid), () => void detached.delete(pid)),
       give: (input) => (input.type === 'hint' ? seen.events.push(input.resource) : seen.leases.push(input.leases)),
       record: (_level, event) => seen.events.push(event),
     });
@@ -48,6 +51,7 @@ function hostOf(program = driverPath(ownPlaces(), 'lease-guard')) {
   return {
     open,
     seen,
+    detached,
     wanted: { type: 'guardLeases', guards: [guard], leases: 'wiki' } as const,
     expire: (descriptor = -1) => writeRenewal(descriptor, uptimeMs() - durationMs),
     lines: () => readFileSync(log, 'utf8').split('\n').slice(0, -1),
@@ -84,6 +88,28 @@ test('a guard kills nothing while its lease lasts, is restarted if it dies, and 
   guards.close(true);
   await expect.poll(pids, patiently).toEqual([]);
   expect([lines(), seen.events]).toEqual([[], ['lease.failed']]);
+});
+
+test('a guard is outside the cgroup of the daemon, and enforces its lease although it was suspended', async () => {
+  const { open, seen, wanted, lines, expire, detached } = hostOf();
+  const guards = open();
+  guards.replace(wanted);
+  expect(detached.size).toBe(1);
+  for (const pid of detached) process.kill(-pid, 'SIGSTOP');
+  expire(seen.descriptor);
+  await expect.poll(lines, patiently).toContain('address');
+  guards.close(true);
+  await expect.poll(() => detached.size, patiently).toBe(0);
+});
+
+test('a guard that is killed is replaced without a delay', async () => {
+  const { open, seen, wanted, detached } = hostOf();
+  open().replace(wanted);
+  const timers = vi.spyOn(globalThis, 'setTimeout');
+  onTestFinished(() => timers.mockRestore());
+  for (const pid of detached) process.kill(-pid, 'SIGKILL');
+  while (seen.leases.length < 3) await sleep(10);
+  expect(timers.mock.calls.map(([, delayMs]) => delayMs)).toContain(0);
 });
 
 test('the next run of the daemon renews the old leases until it replaces them', () => {

@@ -5,13 +5,16 @@ import { constants, existsSync, mkdirSync, openSync, readdirSync, rmSync, writeF
 import { basename, join } from 'node:path';
 import process from 'node:process';
 import { formatDuration, sh } from '@systole/kernel';
+import { sendSignal } from '@systole/linux/processes/killed-processes';
 import type { Hint } from '@systole/lrm';
 import type { GuardLeases, LeaseGuard, LeasesGuarded } from '@systole/node';
 import type { AgentCommand } from '@systole/ra';
 import { uptimeMs, writeRenewal } from './renewal.ts';
 
-/** The delay before guards that have failed are started again. */
+/** Guards that have failed are started again immediately, because a partitioned node cannot withdraw its lease, and after this delay if they fail again. */
 const restartMs = 1000;
+/** A guard that was suspended with a signal is resumed within this time, which the margin of a failover covers. */
+const resumeEveryMs = 100;
 const renewalFile = 'renewed';
 /** A guard leaves such a file if it has killed its service while no daemon was listening. */
 const killedSuffix = '.killed';
@@ -22,6 +25,8 @@ export interface LeaseGuardParts {
   readonly program: string;
   /** Makes the messaging thread renew the leases in this file, or stop doing so. */
   readonly renewIn: (descriptor: number | undefined) => void;
+  /** Moves a process out of the daemon's cgroup, so that a signal to the daemon's unit misses it. Returns what to call at its exit. */
+  readonly detach: (pid: number) => () => void;
   readonly give: (input: LeasesGuarded | Hint) => void;
   readonly record: (level: 'warn' | 'error', event: string, text: string, fields: Record<string, string>) => void;
 }
@@ -45,6 +50,7 @@ export class LeaseGuards {
   #current: GuardLeases | undefined;
   #restart: NodeJS.Timeout | undefined;
   #problem: string | undefined;
+  #failedAtMs = -Infinity;
 
   /** Continues to renew the leases of the daemon's previous run. */
   constructor(parts: LeaseGuardParts) {
@@ -104,7 +110,7 @@ export class LeaseGuards {
   }
 
   #start(guard: LeaseGuard, wanted: GuardLeases): void {
-    const { directory, program, record, give } = this.#parts;
+    const { directory, program, record, give, detach } = this.#parts;
     const { service, durationMs, targets } = guard;
     const file = join(directory, `${service}.${randomUUID()}`);
     writeFileSync(file, scriptOf(guard), { mode: 0o600 });
@@ -115,8 +121,16 @@ export class LeaseGuards {
       stdio: ['ignore', 'pipe', 'ignore'],
     });
     child.on('error', ({ message }) => this.#failed(wanted, message));
-    if (child.pid === undefined) throw new Error(`cannot start ${program}`);
-    child.on('exit', (code, signal) => this.#failed(wanted, `the guard of ${service} has exited (${signal ?? code})`));
+    const { pid } = child;
+    if (pid === undefined) throw new Error(`cannot start ${program}`);
+    const forget = detach(pid);
+    // A parent is not told of a suspension, and the signal does nothing to a running process. The group includes its `sleep`.
+    const resuming = setInterval(() => sendSignal(-pid, 'SIGCONT'), resumeEveryMs).unref();
+    child.on('exit', (code, signal) => {
+      clearInterval(resuming);
+      forget();
+      this.#failed(wanted, `the guard of ${service} has exited (${signal ?? code})`);
+    });
     child.stdout.on('data', () => {
       const what = `killed for a fast failover, because its node was paused or without quorum for ${formatDuration(durationMs)}`;
       record('warn', 'lease.enforced', `${service} was ${what}`, { resource: service });
@@ -133,6 +147,8 @@ export class LeaseGuards {
     if (problem !== this.#problem)
       record('error', 'lease.failed', `a failover waits for fencing until the lease guards run again: ${problem}`, {});
     this.#problem = problem;
-    this.#restart = setTimeout(() => this.replace({ ...wanted }), restartMs);
+    const delayMs = uptimeMs() - this.#failedAtMs > 2 * restartMs ? 0 : restartMs;
+    this.#failedAtMs = uptimeMs();
+    this.#restart = setTimeout(() => this.replace({ ...wanted }), delayMs);
   }
 }

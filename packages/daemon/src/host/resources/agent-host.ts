@@ -58,6 +58,7 @@ const environmentTimeoutMs = 1000;
 const quotesNothing = /^(?:ocf-exit-reason:\S+ is inactive)?\s*$/;
 
 export class AgentHost {
+  readonly cgroup: ResourceCgroup;
   readonly #parts: AgentHostParts;
   readonly #give: (event: AgentEvent) => void;
   readonly #counters: { processesStarted: number; savesFailed: number };
@@ -80,6 +81,7 @@ export class AgentHost {
     this.#counters = counters;
     const { log, launch, helpers, previousRun, kernelEvents: events } = parts;
     const cgroup = new ResourceCgroup((text) => log.warn({ event: 'cgroup.failed' }, text));
+    this.cgroup = cgroup;
     const ended = (result: ProcessEnded): void => {
       this.#unrecorded.delete(result.id);
       cgroup.agentEnded(result.id);
