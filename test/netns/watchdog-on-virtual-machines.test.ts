@@ -95,28 +95,30 @@ ExecStop=sh -c 'echo "stopping %H" >>${shared}/log; sleep ${stopS}; echo "stoppe
       expect(await sh(witness, 'systole verify')).toMatch(/shop last took \S+ s to stop, but/u);
     });
 
-    test('can be proven, whether the node returns before or after the timeout', async () => {
+    test('is proven only if the watchdog fires', async () => {
       await using machines = await openInstalledMachines(await buildDebianPackage(), nodes);
       const sh = async (node: string, script: string): Promise<string> => (await machines.sh(node, script)).stdout;
       const init = await sh('n1', 'systole cluster init --name shop --watchdog --fencing-grace 10s');
       await sh('n1', 'systole net set timing.profile wan');
       for (const node of nodes.slice(1)) await sh(node, /systole cluster join \S+/u.exec(init)?.[0] ?? 'false');
-      for (const [target, isSlow] of [
-        ['n3', false],
-        ['n1', true],
-      ] as const) {
+      const prove = async (target: string): Promise<string> => {
         await eventually(async () =>
           expect(await sh('n2', 'systole --wait status simple')).toContain('3 of 3 nodes online'),
         );
-        const proof = sh('n2', `systole --force stonith prove ${target}`);
-        // These machines have no sysrq, so the lab resets them.
-        await sh(target, 'until journalctl -b | grep -q "resetting this machine"; do sleep 0.2; done');
-        await machines.lab.powerOff(target);
-        if (isSlow)
-          await eventually(async () => expect(await sh('n2', 'systole status')).toContain(`${target} is offline`));
-        await machines.lab.switchOn(target);
-        expect(await proof).toContain(`fencing of ${target} is proven: it reset itself on request`);
-      }
+        return await sh('n2', `systole --force stonith prove ${target}`);
+      };
+      expect(await prove('n3')).toContain('fencing of n3 is proven: its watchdog reset it');
+
+      // Another feeder keeps this watchdog from firing. The daemon returns only after the others have declared the node down.
+      await sh('n1', `systemd-run sh -c 'while printf x >${watchdogDevice}; do sleep 0.5; done'`);
+      const proof = prove('n1');
+      await sh('n1', 'until journalctl -b | grep -q "may reset within seconds"; do sleep 0.2; done');
+      await sh('n1', 'systemctl --no-reload disable systoled');
+      await eventually(async () => expect(await sh('n2', 'systole status')).toContain('n1 is offline'));
+      await eventually(async () =>
+        expect(await sh('n1', 'systemctl start systoled && echo started')).toContain('started'),
+      );
+      expect(await proof).toContain('n1 has rejoined, but its fencing is not proven');
     });
   },
 );

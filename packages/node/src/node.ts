@@ -197,7 +197,15 @@ export class ClusterNode {
       isSelfHealing: (resource) => selfHealingGroup(this.cib.configuration, resource) !== undefined,
       wallClock,
     });
-    this.#fencer = new Fencer({ node: self, random, wallClock, places, firstExisting, boot: saved.boot });
+    this.#fencer = new Fencer({
+      node: self,
+      random,
+      wallClock,
+      places,
+      firstExisting,
+      boot: saved.boot,
+      hasPassedWatchdogTest: saved.hasPassedWatchdogTest,
+    });
     this.#network = new Network({
       self,
       nodes: names,
@@ -259,6 +267,7 @@ export class ClusterNode {
         outdatedQuorumMs: configuration.outdatedQuorumMs ?? 0,
       },
       this.#context,
+      () => this.#crm.cib.status.procedure,
     );
     this.#settings = new MessagingSettings(
       {

@@ -72,7 +72,11 @@ describe('a device whose target returns with a new boot', () => {
   });
 });
 
-test.each([true, false])('a watchdog is proven only if its node was a member when fencing began: %s', (isMember) => {
+test.for([
+  ['has fired in a test', true, true, 1],
+  ['was bypassed by a reset on request, or by a power cut', true, false, 0],
+  ['belongs to a node that was already lost', false, true, 0],
+] as const)('the proofs of a watchdog that %s', ([, isMember, hasPassedTest, count]) => {
   const fencers = cluster();
   fencers.options({ watchdogTimeoutMs: 10_000 });
   if (!isMember) fencers.members(['alpha', 'beta']);
@@ -84,9 +88,9 @@ test.each([true, false])('a watchdog is proven only if its node was a member whe
   expect(fencers.effects.map(({ effect }) => effect)).toContainEqual(
     expect.objectContaining({ type: 'fenceEnded', outcome: 'ok' }),
   );
-  fencers.reboot('gamma');
+  fencers.reboot('gamma', hasPassedTest);
   rejoin(fencers);
-  expect(fencers.fencer('alpha').assessment().proofs).toHaveLength(isMember ? 1 : 0);
+  expect(fencers.fencer('alpha').assessment().proofs).toHaveLength(count);
 });
 
 describe('a device whose target returns without a reboot', () => {

@@ -91,7 +91,7 @@ export class VirtualFencers {
     this.run();
   }
 
-  #boot(name: string, seed: number): void {
+  #boot(name: string, seed: number, hasPassedWatchdogTest = false): void {
     const fencer = new Fencer({
       node: name,
       places: standardPlaces({ ra: '/opt/ra', stonith: '/opt/stonith' }),
@@ -99,6 +99,7 @@ export class VirtualFencers {
       random: seededRandom(seed),
       wallClock: () => (1_700_000_000_000 + this.nowMs) as Epoch,
       boot: `boot ${seed}`,
+      hasPassedWatchdogTest,
     });
     this.#nodes.set(name, { name, fencer, timers: new Map(), processes: new Map() });
   }
@@ -111,9 +112,9 @@ export class VirtualFencers {
   }
 
   /** Replaces a node's fencer with an unconfigured one in a new boot. */
-  reboot(name: string): void {
+  reboot(name: string, hasPassedWatchdogTest = false): void {
     this.remove(name);
-    this.#boot(name, 1000 + this.nowMs);
+    this.#boot(name, 1000 + this.nowMs, hasPassedWatchdogTest);
   }
 
   /** Makes all nodes full members of a cluster that has feature set 11. */

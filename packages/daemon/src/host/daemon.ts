@@ -79,6 +79,8 @@ interface DaemonParts extends AgentHostParts {
   /** Opens the links to remote nodes. */
   readonly dialer: RemoteDialer;
   readonly resetSelf: (reason: string, isOverdue: boolean) => void;
+  /** Leaves the reset to the watchdog device. */
+  readonly testWatchdog: (reason: string) => void;
   /** Collects and packs this machine's reply to a cluster query. */
   readonly collect: (question: ClusterQuery) => Promise<string>;
   readonly policy: PolicySetup;
@@ -151,6 +153,10 @@ export class Daemon {
     this.#leases = new LeaseGuards({
       ...parts.leases,
       renewIn: (descriptor) => parts.messaging.renewLeasesIn(descriptor),
+      detach: (pid) => {
+        this.#agents.cgroup.agentStarted(`guard/${pid}`, pid);
+        return () => this.#agents.cgroup.agentEnded(`guard/${pid}`);
+      },
       give: (input) => this.give(input),
       record: (level, event, text, fields) =>
         this.#do({ type: 'report', subsystem: 'node', level, event, text, fields }),
@@ -391,7 +397,8 @@ export class Daemon {
         break;
       }
       case 'resetSelf':
-        this.#parts.resetSelf(effect.reason, effect.isOverdue === true);
+        if (effect.isTest === true) this.#parts.testWatchdog(effect.reason);
+        else this.#parts.resetSelf(effect.reason, effect.isOverdue === true);
         break;
       case 'stop':
         this.#stopped?.(effect);

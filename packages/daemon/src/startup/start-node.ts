@@ -111,7 +111,7 @@ export async function startNode(
     store,
     log,
     resetOverdue,
-    expectReset: (cause) => history.expectReset(cause),
+    expectReset: (cause, isWatchdogTest) => history.expectReset(cause, isWatchdogTest),
     leave: (reason) => later.daemon?.give({ type: 'shutDown', reason }),
     fail: (reason) => later.daemon?.fail(reason),
   });
@@ -204,6 +204,7 @@ export async function startNode(
       fencing,
       fencingRecords: known.fencingRecords,
       boot: bootToken(configuration.run),
+      hasPassedWatchdogTest: history.run.hasPassedWatchdogTest,
       resources,
       survivors,
       hasRebooted: hasBooted,
@@ -292,6 +293,7 @@ export async function startNode(
     dialer,
     readSecrets,
     resetSelf: (reason, isOverdue) => (isOverdue ? resetOverdue(reason) : resetSelf(reason, log)),
+    testWatchdog: (reason) => selfFencing.testWatchdog(reason),
     leases: { directory: join(agentStateDirectory(), `leases-${self}`), program: driverPath(places, 'lease-guard') },
     helpers: places.helpers,
     policy: {

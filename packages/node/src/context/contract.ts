@@ -206,8 +206,8 @@ export type NodeEffect =
   | (Report & { readonly subsystem: 'messaging' | 'crm' | 'lrm' | 'stonith' | 'node' })
   /** The CIB has changed, so anything derived from it must be refreshed. */
   | { readonly type: 'cibChanged'; readonly cib: Cib; readonly isConfiguration: boolean }
-  /** Resets the machine immediately, without saving or stopping anything (self-fencing). */
-  | { readonly type: 'resetSelf'; readonly reason: string; readonly isOverdue?: true }
+  /** Resets the machine immediately, without saving or stopping anything (self-fencing). `isTest` leaves that to the watchdog device. */
+  | { readonly type: 'resetSelf'; readonly reason: string; readonly isOverdue?: true; readonly isTest?: true }
   /**
    * The node has stopped; exit code 0 means gracefully. If `needsWatchdog` is set, services may still be running and
    * peers may assume that this machine has reset, so the watchdog must stay armed.

@@ -100,6 +100,8 @@ export interface SavedNode {
   readonly fencingRecords?: FencingRecords | undefined;
   /** Identifies the current boot of this machine. */
   readonly boot?: string;
+  /** The watchdog device ended the previous boot during `stonith prove`. */
+  readonly hasPassedWatchdogTest?: boolean;
   readonly resources: readonly SavedResource[];
   /** The ids of the previous run's processes that are still running. */
   readonly survivors: readonly string[];

@@ -46,7 +46,10 @@ export class FencerRouter {
   /** The CIB whose configuration the fencer last received. */
   #cib: Cib = emptyCib;
 
-  constructor(options: FencerRouterOptions, context: NodeContext) {
+  readonly #procedure: () => Cib['status']['procedure'];
+
+  constructor(options: FencerRouterOptions, context: NodeContext, procedure: () => Cib['status']['procedure']) {
+    this.#procedure = procedure;
     this.#options = options;
     this.#context = context;
   }
@@ -125,9 +128,14 @@ export class FencerRouter {
         startProcess('stonith', effect);
         break;
       case 'killProcess':
-      case 'resetSelf':
         emit(effect);
         break;
+      case 'resetSelf': {
+        const { kind, node } = this.#procedure() ?? {};
+        const isTest = effect.isByWatchdog === true && kind === 'prove' && node === this.#options.self;
+        emit({ type: 'resetSelf', reason: effect.reason, ...(isTest && { isTest }) });
+        break;
+      }
       case 'startTimer':
         startTimer(effect.id, effect.delayMs, () =>
           enqueue({ for: 'stonith', input: { type: 'timerExpired', id: effect.id } }),

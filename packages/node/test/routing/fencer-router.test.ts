@@ -42,7 +42,7 @@ test('a device with a date rule changes at that date, in local time', () => {
     watchdogMs: 0,
     outdatedQuorumMs: 0,
   };
-  const router = new FencerRouter(options, context);
+  const router = new FencerRouter(options, context, () => undefined);
   const cib = cibWithDevice();
 
   router.configurationChanged(cib, cib, { isWhole: true });
@@ -55,3 +55,27 @@ test('a device with a date rule changes at that date, in local time', () => {
   expect(addresses.at(-1)).toEqual({ ip: '10.0.0.2' });
   expect(timers).toHaveLength(1);
 });
+
+test.for([
+  ['prove', 'n1', true, true],
+  ['prove', 'n1', false, false],
+  ['prove', 'n2', true, false],
+  ['reboot', 'n1', true, false],
+] as const)(
+  'during "%s %s", a reset of n1 (by watchdog: %s) is left to the device: %s',
+  ([kind, node, isByWatchdog, isTest]) => {
+    const emitted: unknown[] = [];
+    const procedure = { kind, node } as Cib['status']['procedure'];
+    const context = { emit: (effect: unknown) => emitted.push(effect) } as unknown as NodeContext;
+    const options = {
+      self: 'n1',
+      isTwoNode: false,
+      wallClock: () => epoch(0),
+      timeZone: 'UTC',
+      watchdogMs: 0,
+      outdatedQuorumMs: 0,
+    };
+    new FencerRouter(options, context, () => procedure).take({ type: 'resetSelf', reason: 'why', isByWatchdog });
+    expect(emitted).toEqual([{ type: 'resetSelf', reason: 'why', ...(isTest && { isTest }) }]);
+  },
+);

@@ -342,6 +342,8 @@ export interface HistoryChanged {
 export interface ResetSelf {
   readonly type: 'resetSelf';
   readonly reason: string;
+  /** The other nodes wait for the watchdog timeout in any case. */
+  readonly isByWatchdog?: boolean;
 }
 
 /** This node has been cut off from storage, and `fencing-reaction` is `stop`: the daemon exits and stays down. */
@@ -387,4 +389,6 @@ export interface StonithOptions {
   readonly wallClock: () => Epoch;
   /** Identifies the current boot of this machine. Without it, fencing of this node is never proven or distrusted. */
   readonly boot?: string | undefined;
+  /** The watchdog device ended the previous boot during a test. No other reset proves a watchdog. */
+  readonly hasPassedWatchdogTest?: boolean | undefined;
 }

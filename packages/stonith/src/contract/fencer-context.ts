@@ -124,8 +124,10 @@ export class FencerContext extends StepContext<StonithEffect> {
 
   /** Only the reaction to storage fencing is configurable: with watchdog fencing, the reset is the fencing itself. */
   selfFence(reason: string, from?: string): void {
-    const stops = this.fencer.reaction === 'stop' && reason.startsWith(cutOffReason);
-    this.emit({ type: stops ? 'stopSelf' : 'resetSelf', reason: from === undefined ? reason : `${from}: ${reason}` });
+    const isByWatchdog = !reason.startsWith(cutOffReason);
+    const text = from === undefined ? reason : `${from}: ${reason}`;
+    if (!isByWatchdog && this.fencer.reaction === 'stop') this.emit({ type: 'stopSelf', reason: text });
+    else this.emit({ type: 'resetSelf', reason: text, isByWatchdog });
   }
 
   /** Sends a message to one member, or to all others if `to` is undefined. */

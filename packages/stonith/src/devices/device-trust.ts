@@ -129,7 +129,8 @@ export class DeviceTrust {
     const device = this.#catalog.get(id);
     if (device === undefined) {
       const isWatchdog = id === watchdogDevice && this.#context.fencer.watchdogTimeoutMs > 0;
-      return isWatchdog ? { cutsPower: false, digest: '', outletDigest: '' } : undefined;
+      // Stored records with an empty digest did not test the device.
+      return isWatchdog ? { cutsPower: false, digest: 'device', outletDigest: '' } : undefined;
     }
     const { config, located } = device;
     const actions = [remappedAction(config, 'reboot'), remappedAction(config, 'off'), config.parameters['method']];
@@ -246,7 +247,9 @@ export class DeviceTrust {
       claims.map((claim): DeviceRecord => {
         const { provenAt: _void, ...unproven } = claim;
         if (disproved.includes(claim)) return { ...unproven, state: 'distrusted' };
-        const isProof = claim.boot !== options.boot && claim.state === 'claimed';
+        // A node that is asked to reset itself does so without its watchdog, except in a test.
+        const hasActed = claim.device !== watchdogDevice || options.hasPassedWatchdogTest === true;
+        const isProof = claim.boot !== options.boot && claim.state === 'claimed' && hasActed;
         return isProof ? { ...claim, state: 'proven', provenAt: claim.at } : { ...claim, state: 'inconclusive' };
       }),
     );

@@ -46,10 +46,7 @@ export async function proveFencing(context: Context, [target = '']: readonly str
   const distrusted = findings.filter(({ code, about }) => code === 'fencing.distrusted' && about.node === target);
   for (const finding of distrusted) context.remark(formatDiagnostic(finding));
   const { devices = [] } = proof;
-  const hasResetItself = isOnlyByWatchdog(devices);
-  const evidence = hasResetItself ? 'it reset itself on request' : `${devices.join(', ')} rebooted it`;
+  const evidence = isOnlyByWatchdog(devices) ? 'its watchdog reset it' : `${devices.join(', ')} rebooted it`;
   context.answer(proof, `fencing of ${target} is proven: ${evidence}`);
-  if (hasResetItself)
-    context.remark(`note: this does not test whether the watchdog device resets ${target} if it hangs`);
   return distrusted.length === 0 ? exitStatus.done : exitStatus.failed;
 }

@@ -25,6 +25,8 @@ import { Watchdog, type WatchdogOptions } from './watchdog.ts';
 const unknownCountdownS = 60;
 /** Timeout for writing a note to the disks, so that a hung disk does not block shutdown. */
 const noteWithinMs = 3000;
+/** How many of its timeouts a watchdog gets in a test. The other nodes wait for at least two. */
+const testCountdowns = 1.5;
 
 interface SelfFencingSettings {
   readonly node: string;
@@ -44,7 +46,7 @@ interface SelfFencingSettings {
   readonly trigger?: string;
   readonly log: Logger;
   /** Reports why this machine is about to reset, or that it no longer is. */
-  readonly expectReset?: (cause: string | undefined) => void;
+  readonly expectReset?: (cause: string | undefined, isWatchdogTest?: boolean) => void;
   /** Resets this machine, because the other nodes assume that its watchdog has done so. */
   readonly resetOverdue: (reason: string) => void;
   /** Leaves the cluster gracefully, as requested by a message on a disk. */
@@ -63,6 +65,7 @@ export class SelfFencing {
   #feeder: WatchdogFeeder | undefined;
   #feeding: NodeJS.Timeout | undefined;
   #resetReason: string | undefined;
+  #testDeadline: NodeJS.Timeout | undefined;
 
   private constructor(settings: SelfFencingSettings, notes: WatchdogNotes, disks: DiskWatch | undefined) {
     this.#settings = settings;
@@ -224,6 +227,21 @@ export class SelfFencing {
     return this.#exchanged();
   }
 
+  /** Stops feeding the watchdog, as a hung node would. If it does not fire, the machine is reset before the others rely on that. */
+  testWatchdog(reason: string): void {
+    const { expectReset, resetOverdue } = this.#settings;
+    const countdownS = this.#watchdog?.countdownS;
+    if (countdownS === undefined) return resetOverdue(`it has no watchdog with a known timeout to test (${reason})`);
+    if (this.#testDeadline !== undefined) return;
+    expectReset?.('its watchdog reset it during "stonith prove"', true);
+    this.#feeder?.withhold();
+    const waitS = countdownS * testCountdowns;
+    this.#testDeadline = setTimeout(
+      () => resetOverdue(`its watchdog had not fired ${waitS} s after it was last fed, during "stonith prove"`),
+      waitS * 1000,
+    );
+  }
+
   get #hasNoWayOut(): boolean {
     const { watchdog } = this.#settings;
     return watchdog !== undefined && watchdogAttribute(watchdog, 'nowayout') === 1;
@@ -238,6 +256,7 @@ export class SelfFencing {
 
   #stopFeeding(hasLeftInOrder: boolean): void {
     clearInterval(this.#feeding);
+    clearTimeout(this.#testDeadline);
     this.#feeder?.stop(hasLeftInOrder);
   }
 

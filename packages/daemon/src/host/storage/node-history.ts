@@ -77,10 +77,10 @@ export class NodeHistory {
   }
 
   /** Records why the machine is about to reset, in the words for afterwards. Without a cause, the reset has been averted. */
-  expectReset(cause: string | undefined): void {
+  expectReset(cause: string | undefined, isWatchdogTest = false): void {
     if (cause === this.#resetCause) return;
     this.#resetCause = cause;
-    this.run.expectReset(cause);
+    this.run.expectReset(cause, isWatchdogTest);
     const { node } = this.#options;
     if (cause === undefined) this.#record('info', 'reset.averted', `${node} is no longer about to reset`);
     else this.#record('warn', 'reset.expected', `${node} may reset within seconds; the cause is recorded as: ${cause}`);

@@ -15,6 +15,8 @@ interface Stored {
   /** Set until the daemon has stopped and its watchdog is disarmed. */
   readonly isRunning?: boolean;
   readonly resetCause?: string | undefined;
+  /** The reset is left to the watchdog device, to test it. */
+  readonly isWatchdogTest?: boolean;
   /** The latest one, until an operator dismisses it. */
   readonly uncleanReboot?: UncleanReboot | undefined;
 }
@@ -35,6 +37,7 @@ export class RunRecord {
   #writing: Promise<void> = Promise.resolve();
   /** The unclean reboot that ended the previous run. */
   readonly found: UncleanReboot | undefined;
+  readonly hasPassedWatchdogTest: boolean;
 
   private constructor(path: string, previous: Stored, facts: BootFacts, problem: (error: unknown) => void) {
     this.#path = path;
@@ -42,6 +45,7 @@ export class RunRecord {
     const isUnclean = previous.isRunning === true && (facts.hasBooted || previous.boot !== facts.boot);
     const hang = facts.isWatchdogReset ? 'its watchdog reset it, because the daemon or the machine hung' : undefined;
     this.found = isUnclean ? { at: facts.lastAlive, ...defined({ cause: previous.resetCause ?? hang }) } : undefined;
+    this.hasPassedWatchdogTest = isUnclean && previous.isWatchdogTest === true;
     this.#stored = { boot: facts.boot, uncleanReboot: this.found ?? previous.uncleanReboot };
   }
 
@@ -68,8 +72,8 @@ export class RunRecord {
   }
 
   /** Without a cause, the reset has been averted. */
-  expectReset(resetCause: string | undefined): void {
-    this.#update({ resetCause });
+  expectReset(resetCause: string | undefined, isWatchdogTest = false): void {
+    this.#update({ resetCause, isWatchdogTest });
   }
 
   dismiss(): void {

@@ -64,6 +64,8 @@ class Machine {
   readonly trigger = join(this.state, 'trigger');
   readonly said: string[] = [];
   disarmed = 0;
+  fed = 0;
+  readonly expected: unknown[] = [];
 
   async start({
     disks,
@@ -86,7 +88,7 @@ class Machine {
       ...(countdownS === undefined ? {} : { watchdog: '/dev/watchdog' }),
       openWatchdog: async () => {
         await whileArming();
-        return { feed: () => undefined, disarm: () => void (this.disarmed += 1), countdownS };
+        return { feed: () => void (this.fed += 1), disarm: () => void (this.disarmed += 1), countdownS };
       },
       ...(disks === undefined ? {} : { disks: { devices: disks, start: 'always', timeoutAction: 'reset' } }),
       hasBooted,
@@ -97,6 +99,7 @@ class Machine {
       },
       trigger: this.trigger,
       log: { info: say, warn: say, error: say, fatal: say } as unknown as Logger,
+      expectReset: (_cause, isWatchdogTest) => void this.expected.push(isWatchdogTest),
       resetOverdue: (reason) => void this.said.push(`resets: ${reason}`),
       leave: (reason) => void this.said.push(`leaves: ${reason}`),
       fail: (reason) => void this.said.push(`fails: ${reason}`),
@@ -126,6 +129,18 @@ class Machine {
     return loaded.type === 'present' ? (JSON.parse(loaded.content) as { readonly deathS: number }[]) : [];
   }
 }
+
+test('a test starves the watchdog, and resets the machine if it does not fire', async () => {
+  const machine = new Machine();
+  const run = await machine.start({ countdownS: 1 });
+  await expect.poll(() => machine.fed, { timeout: 20_000 }).toBeGreaterThan(0);
+  run.testWatchdog('ordered');
+  const { fed } = machine;
+  expect(machine.expected).toEqual([true]);
+  expect(machine.said.join()).not.toContain('resets');
+  await expect.poll(() => machine.said.join(), { timeout: 20_000 }).toContain('resets: its watchdog had not fired');
+  expect(machine.fed).toBe(fed);
+});
 
 describe('a watchdog note on a disk', () => {
   test('is recorded in the state directory before it is written', async () => {

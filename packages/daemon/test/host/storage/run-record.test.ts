@@ -51,3 +51,17 @@ test.each([
   expect(record.found).toEqual(found);
   await record.end();
 });
+
+test.for([
+  ['the machine goes down', 'b', undefined, true],
+  ['only the daemon restarts', 'a', undefined, false],
+  ['the machine has to reset itself', 'b', 'overdue', false],
+] as const)('whether a watchdog has passed its test if %s', async ([, boot, laterCause, expected]) => {
+  const record = await started('a');
+  record.expectReset('a test', true);
+  if (laterCause !== undefined) record.expectReset(laterCause);
+  await record.written;
+  const next = await started(boot);
+  expect(next.hasPassedWatchdogTest).toBe(expected);
+  await next.written;
+});
