@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { root } from '../support/repository.ts';
 import { applied, draw, type Edit, mutantOf } from './mutant.ts';
 import { shellEdits } from './shell-edits.ts';
-import { targets } from './targets.ts';
+import { exceptions, filesOf, targets } from './targets.ts';
 import { typescriptEdits } from './typescript-edits.ts';
 
 const mutatedLines = (source: string, editsOf: (source: string) => readonly Edit[]): readonly string[] =>
@@ -50,6 +50,14 @@ test('a seed always draws the same sample, without repetition', () => {
 });
 
 test('every pattern of the targets matches a file', () => {
-  const patterns = targets.flatMap(({ files, tests }) => [...files, ...tests]);
+  const patterns = targets.flatMap(({ files, tests }) => [...files, ...tests]).concat(...Object.values(exceptions));
   expect(patterns.filter((pattern) => globSync(pattern, { cwd: root }).length === 0)).toEqual([]);
+});
+
+test('a directory is a target without its exceptions', () => {
+  const files = targets.flatMap(filesOf);
+  expect(files).toEqual(
+    expect.arrayContaining(['packages/pe/src/placement/promotion.ts', 'packages/ra/agents/vip/vip']),
+  );
+  expect(files.filter((file) => /^packages\/pe\/src\/explain|\.md$/u.test(file))).toEqual([]);
 });

@@ -1,7 +1,7 @@
 /** `npm run mutate`: plants one-line mistakes, chosen by seed, and prints those that the quick tests do not notice. */
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, extname, join, normalize } from 'node:path';
 import process from 'node:process';
 import { setImmediate } from 'node:timers/promises';
@@ -10,7 +10,7 @@ import { copyWorkspace } from '../simulation/broken/copy.ts';
 import { read, root } from '../support/repository.ts';
 import { applied, draw, type Mutant, mutantOf } from './mutant.ts';
 import { shellEdits } from './shell-edits.ts';
-import { type Target, targets } from './targets.ts';
+import { filesOf, type Target, targets, testsOf } from './targets.ts';
 import { typescriptEdits } from './typescript-edits.ts';
 
 const usage = `Usage: npm run mutate -- [OPTION...] [TARGET...]
@@ -67,9 +67,6 @@ if (!/^\d+$/u.test(options.seed) || !/^[1-9]\d*$/u.test(options.count))
 for (const prefix of prefixes)
   if (!targets.some(({ name }) => name.startsWith(prefix))) fail(`No target starts with "${prefix}".\n\n${usage}`);
 
-const expand = (patterns: readonly string[]): readonly string[] =>
-  patterns.flatMap((pattern) => globSync(pattern, { cwd: root }).toSorted());
-
 function mutantsIn(file: string): readonly Mutant[] {
   const source = read(file);
   return (file.endsWith('.ts') ? typescriptEdits : shellEdits)(source).map((edit) => mutantOf(file, source, edit));
@@ -86,7 +83,7 @@ const describe = ({ file, line, before, after }: Mutant): string =>
 const candidates = targets
   .filter(({ name }) => prefixes.length === 0 || prefixes.some((prefix) => name.startsWith(prefix)))
   .flatMap((target) =>
-    expand(target.files)
+    filesOf(target)
       .flatMap(mutantsIn)
       .filter(isWanted)
       .map((mutant) => ({ target, mutant })),
@@ -106,7 +103,7 @@ if (options.list) {
 }
 
 // The sandbox hides /tmp.
-const copy = copyWorkspace('/var/tmp', ['test', 'examples', 'docs']);
+const copy = copyWorkspace('/var/tmp', ['test', 'examples', 'docs', 'tools']);
 process.on('exit', () => rmSync(copy, { recursive: true, force: true }));
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(130));
 
@@ -132,10 +129,10 @@ function firstFailure(tests: readonly string[], limitMs: number): string | undef
 }
 
 /** Checks that the tests pass without a mutant, and derives the time limit from their duration. */
-function timeLimitOf({ name, tests }: Target): number {
+function timeLimitOf(target: Target): number {
   const began = performance.now();
-  const failure = firstFailure(expand(tests), unchangedLimitMs);
-  if (failure !== undefined) fail(`The tests of "${name}" fail without a mutant: ${failure}`);
+  const failure = firstFailure(testsOf(target), unchangedLimitMs);
+  if (failure !== undefined) fail(`The tests of "${target.name}" fail without a mutant: ${failure}`);
   return Math.ceil(Math.max(limitMinMs, slowdownMax * (performance.now() - began)));
 }
 
@@ -158,7 +155,7 @@ function judge(mutant: Mutant, target: Target, limitMs: number): readonly [keyof
   const path = join(copy, mutant.file);
   const source = readFileSync(path, 'utf8');
   const isNamesake = (test: string): boolean => basename(test).startsWith(basename(path, extname(path)));
-  const ordered = expand(target.tests).toSorted((a, b) => Number(isNamesake(b)) - Number(isNamesake(a)));
+  const ordered = testsOf(target).toSorted((a, b) => Number(isNamesake(b)) - Number(isNamesake(a)));
   writeFileSync(path, applied(source, mutant));
   const failure = firstFailure(ordered, limitMs);
   const isRejected = failure === undefined && hasTypeError(mutant.file);

@@ -1,140 +1,78 @@
 /**
- * The code that `npm run mutate` changes: whatever deletes, overwrites, promotes, fences, takes an address, rolls back,
- * or masks a secret.
+ * The code that `npm run mutate` changes: every package that can delete, overwrite, promote, fence, take an address, roll
+ * back, or reveal a secret. A new file in one of these directories is a target unless it is listed as an exception.
  */
+import { globSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { slow } from '../../vitest.config.ts';
+import { root } from '../support/repository.ts';
 
 export interface Target {
   readonly name: string;
   /** Glob patterns, relative to the repository. */
   readonly files: readonly string[];
-  /** The quick tests that must notice a mistake in those files, cheapest first. */
+  /** The tests that must notice a mistake in those files, cheapest first. Only the quick ones run. */
   readonly tests: readonly string[];
 }
 
+const wholeCluster = ['test/transcripts/*.test.ts', 'test/simulation/sample.test.ts'];
+
+/** `users` are the packages whose tests also cover this one. */
+const ofPackage = (name: string, ...users: readonly string[]): Target => ({
+  name,
+  files: [`packages/${name}/src/**`],
+  tests: [...[name, ...users].map((one) => `packages/${one}/test/**/*.{test,property}.ts`), ...wholeCluster],
+});
+
+const ofAgent = (name: string): Target => ({
+  name: `agent-${name}`,
+  files: [`packages/ra/agents/${name}/**`],
+  tests: [`packages/ra/test/{${name}/*,${name}-*}.test.ts`],
+});
+
 export const targets: readonly Target[] = [
+  ofPackage('admission'),
+  ofPackage('cib', 'language', 'admission', 'pe'),
+  ofPackage('crm', 'node'),
+  ofPackage('daemon'),
+  ofPackage('dlm'),
+  ofPackage('language', 'admission'),
+  ofPackage('linux', 'daemon'),
+  ofPackage('lrm'),
+  ofPackage('machine', 'daemon'),
+  ofPackage('messaging'),
+  ofPackage('node'),
+  ofPackage('pe'),
+  ofPackage('procedures', 'services'),
+  ofPackage('quorum', 'node'),
+  ofPackage('remote'),
+  ofPackage('services'),
+  ofPackage('stonith', 'admission'),
+  ofPackage('te', 'crm'),
+  { ...ofPackage('cli'), name: 'backup', files: ['packages/cli/src/commands/backup/**'] },
+  { ...ofPackage('diagnostics'), name: 'history', files: ['packages/diagnostics/src/history/**'] },
+  ...['pgsql', 'redis', 'vip', 'volume'].map(ofAgent),
   {
-    name: 'fencing',
-    files: [
-      'packages/stonith/src/fencing/{cancellation,choose-device,operation}.ts',
-      'packages/stonith/src/devices/{device-effect,outlets,proxy-reports}.ts',
-      'packages/stonith/src/contract/confirmations.ts',
-    ],
-    tests: [
-      'packages/stonith/test/{cancellation,choose-device,confirmations,device-effect,operation,outlets}.test.ts',
-      'packages/stonith/test/{device-trust,fencer,next-attempt,power-ons}.test.ts',
-      'packages/admission/test/fence-outlets.test.ts',
-    ],
-  },
-  {
-    name: 'fencing-self',
-    files: [
-      'packages/stonith/src/disk/{fence-by-disk,mailbox-action,reset-confirmation,watcher}.ts',
-      'packages/node/src/quorum/watchdog-feeder.ts',
-    ],
-    tests: ['packages/node/test/quorum/watchdog-feeder.test.ts', 'packages/stonith/test/disk/!(procedures).test.ts'],
-  },
-  {
-    name: 'leases',
-    files: [
-      'packages/cib/src/{configuration/fast-failover,model/leases}.ts',
-      'packages/crm/src/{dc/lease-expiry,status/leases}.ts',
-      'packages/node/src/{leases/lease-rules,routing/lease-router}.ts',
-      'packages/daemon/src/host/leases/*.ts',
-      'packages/ra/drivers/lease-guard',
-    ],
-    tests: [
-      'packages/cib/test/fast-failover.test.ts',
-      'packages/crm/test/leases.test.ts',
-      'packages/node/test/routing/lease-router.test.ts',
-      'packages/daemon/test/host/lease-guards.test.ts',
-    ],
-  },
-  {
-    name: 'secrets',
-    files: [
-      'packages/cib/src/acl/{redaction,secrets}.ts',
-      'packages/linux/src/processes/secrets.ts',
-      'packages/daemon/src/host/resources/environment-secrets.ts',
-    ],
-    tests: [
-      'packages/cib/test/secrets.test.ts',
-      'packages/linux/test/processes/secrets.test.ts',
-      'packages/language/test/redaction.test.ts',
-      'packages/diagnostics/test/secrets-and-quoting.test.ts',
-      'packages/daemon/test/host/resources/environment-secrets.test.ts',
-    ],
-  },
-  {
-    name: 'rollback',
-    files: ['packages/procedures/src/driven/advance.ts', 'packages/services/src/steps/{pin,steps}.ts'],
-    tests: ['packages/services/test/steps/{advance,kinds,lost-node,service-steps}.test.ts'],
-  },
-  {
-    name: 'procedure-takeover',
-    files: ['packages/procedures/src/driven/driver.ts'],
-    tests: [
-      'packages/{procedures,services}/test/**/lost-node.test.ts',
-      'packages/services/test/steps/{advance,kinds}.test.ts',
-    ],
-  },
-  {
-    name: 'service-marks',
-    files: ['packages/cib/src/configuration/service-{marks,members}.ts', 'packages/services/src/definition/marks.ts'],
-    tests: ['packages/services/test/definition/marks.test.ts'],
-  },
-  {
-    name: 'rolling-verdicts',
-    files: ['packages/pe/src/rolling/{instance-tests,watches}.ts', 'packages/pe/src/observe/verdicts.ts'],
-    tests: ['packages/pe/test/rolling-restart.test.ts'],
-  },
-  {
-    name: 'undo',
-    files: ['packages/diagnostics/src/history/undo-candidates.ts', 'packages/language/src/draft/agent-state.ts'],
-    tests: [
-      'packages/diagnostics/test/history/undo-candidates.test.ts',
-      'packages/language/test/agent-state.test.ts',
-      'packages/admission/test/volumes.test.ts',
-      'test/transcripts/undo.test.ts',
-    ],
-  },
-  {
-    name: 'recovery-class',
-    files: ['packages/cib/src/configuration/recovery-{class,ties}.ts'],
-    tests: ['packages/{cib,pe}/test/recovery-class.test.ts', 'packages/admission/test/lint/recovery.test.ts'],
-  },
-  {
-    name: 'admission',
-    files: ['packages/admission/src/{abandoned-nodes,admit-change,removed-members,tickets,volumes}.ts'],
-    tests: ['packages/admission/test/!(own-agents).test.ts'],
-  },
-  {
-    name: 'restore',
-    files: ['packages/cli/src/commands/backup/{archive,restore,restored-settings,test-cluster}.ts'],
-    tests: ['packages/cli/test/commands/{backup,restore}.test.ts', 'test/transcripts/restore.test.ts'],
-  },
-  {
-    name: 'address',
-    files: ['packages/node/src/addresses/{address-guard,other-hosts,priority}.ts'],
-    tests: ['packages/node/test/addresses/*.test.ts'],
-  },
-  {
-    name: 'agent-vip',
-    files: ['packages/ra/agents/vip/{vip,additional.sh}'],
-    tests: ['packages/ra/test/vip/*.test.ts'],
-  },
-  {
-    name: 'agent-volume',
-    files: ['packages/ra/agents/volume/{decisions,disk,handlers,promotion,proof,record,steps}.sh'],
-    tests: ['packages/ra/test/volume-decisions.test.ts', 'packages/ra/test/volume/*.test.ts'],
-  },
-  {
-    name: 'agent-pgsql',
-    files: ['packages/ra/agents/pgsql/{decisions,directories,eligibility,keep,positions,primary,rebuild}.sh'],
-    tests: ['packages/ra/test/pgsql/*.test.ts'],
-  },
-  {
-    name: 'agent-redis',
-    files: ['packages/ra/agents/redis/{keep,replication}.sh'],
-    tests: ['packages/ra/test/redis-*.test.ts'],
+    name: 'drivers',
+    files: ['packages/ra/drivers/{systemd-*,lease-guard}'],
+    tests: ['packages/ra/test/systemd-*.test.ts', 'packages/daemon/test/host/lease-guards.test.ts'],
   },
 ];
+
+/** The files in those directories that are not changed, by reason. */
+export const exceptions: Readonly<Record<string, readonly string[]>> = {
+  'not code, or in a language that cannot be mutated': ['**/*.{md,xml,awk,cjs,cts}', '**/index.ts'],
+  'only explains or reports': ['packages/pe/src/{explain,report}/**', 'packages/admission/src/lint/**'],
+  'only connects the parts of a program, which takes real daemons to test': [
+    'packages/daemon/src/{*.ts,startup/**}',
+    'packages/daemon/src/host/**/*-{thread,worker,process}.ts',
+  ],
+};
+
+const expand = (patterns: readonly string[], exclude: readonly string[]): readonly string[] =>
+  patterns.flatMap((pattern) => globSync(pattern, { cwd: root, exclude }).toSorted());
+
+export const filesOf = ({ files }: Target): readonly string[] =>
+  expand(files, Object.values(exceptions).flat()).filter((file) => statSync(join(root, file)).isFile());
+
+export const testsOf = ({ tests }: Target): readonly string[] => expand(tests, slow);
