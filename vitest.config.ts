@@ -4,6 +4,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { matchesGlob } from 'node:path';
 import { defineConfig } from 'vitest/config';
+import { heavyFiles } from './test/netns/heavy-files.ts';
 import { ProgressReporter } from './test/support/reporter.ts';
 
 const seconds = 1000;
@@ -21,7 +22,7 @@ const maxWorkers = availableParallelism() + 1;
  * Tests that wait for real timeouts, start many programs, or compute for seconds without protecting a safety rule.
  * `npm test` skips them, and `npm run test:all` runs them too.
  */
-const slow = [
+export const slow = [
   'packages/alerts/test/alerts.test.ts',
   'packages/cli/test/commands/cluster/join.test.ts',
   'packages/cli/test/commands/sbd.test.ts',
@@ -94,7 +95,7 @@ const beyondCi = [
   'packages/quorum/test/{model,sites}.test.ts',
   'packages/ra/contract/shells.test.ts',
   'test/conformance/{adoption,place}.test.ts',
-  'test/netns/{arbiter,backup,bad-input,bundles,commits,console,degraded-host,director-pair,examples-web}.test.ts',
+  'test/netns/{arbiter,backup,bad-input,bundles,commits,console,degraded-host,examples-web}.test.ts',
   'test/netns/{console-service,postgresql-setup}.test.ts',
   'test/netns/{fencing-limit,formation,grace,guests,key-rotation,links,long-operations,members}.test.ts',
   'test/netns/{membership-change,nginx,operating,operations,patching,placement,remedies,remote-nodes}.test.ts',
@@ -157,32 +158,6 @@ const kinds: readonly (readonly [name: string, include: readonly string[], testT
   ['released', ['test/released/**/*.test.ts'], 60 * seconds],
 ];
 
-/** Tests that use all CPUs or boot a guest kernel run alone. The others mostly wait, so three run concurrently. */
-const alone = [
-  'ansible',
-  'arm64',
-  'booth',
-  'cluster-file-system',
-  'drbd',
-  'examples-lvs-pair',
-  'examples-storage',
-  'examples-virtual-machines',
-  'director-pair',
-  'fast-failover',
-  'first-cluster',
-  'ipvs',
-  'pacemaker-parity',
-  'replicated-data',
-  'scsi-fencing',
-  'self-fencing',
-  'shared-volume-group',
-  'starvation',
-  'upgrade-packages',
-  'upgrade-volume',
-  'volume-aborted-resync',
-  'volume-stand-ins',
-].map((name) => `test/netns/${name}.test.ts`);
-
 const rootProject = (name: string, include: readonly string[], more: object) => ({
   test: {
     name,
@@ -212,11 +187,11 @@ export default defineConfig({
           ]
         : kinds.map(([name, include, timeout]) => project(name, include, timeout))),
       rootProject('netns', ['test/netns/**/*.test.ts'], {
-        exclude: [...alone, ...omittedByTier],
+        exclude: [...heavyFiles, ...omittedByTier],
         maxWorkers: 3,
         sequence: { groupOrder: 1 },
       }),
-      rootProject('netns-alone', alone, {
+      rootProject('netns-alone', heavyFiles, {
         exclude: omittedByTier,
         maxWorkers: 1,
         maxConcurrency: availableParallelism(),

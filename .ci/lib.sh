@@ -53,38 +53,6 @@ run_limited() {
   wait $!
 }
 
-# has_failure LOG: most parts continue after a failure, so one that was stopped may already have reported one.
-has_failure() { grep -qsE '\| FAILED \(|law \S+ broken|: SURVIVES$|[1-9][0-9]* failed\S*( \||\))' "$1"; }
-
-names=()
-declare -A kinds commands
-
-# part NAME KIND COMMAND
+# Most parts continue after a failure, so the log of one that was stopped may already have such a line.
 # shellcheck disable=SC2034 # read by the callers
-part() {
-  names+=("$1")
-  kinds[$1]=$2 commands[$1]=$3
-}
-
-# select_parts PREFIX…: keeps the names that start with one of the prefixes, or all names if there are none.
-select_parts() {
-  local prefix name selected=()
-  for prefix in "$@"; do
-    [[ " ${names[*]}" = *" $prefix"* ]] || { echo "No part starts with \"$prefix\". Parts: ${names[*]}" >&2 && exit 64; }
-  done
-  for name in "${names[@]}"; do
-    for prefix in "${@:-}"; do
-      if [[ $name = "$prefix"* ]]; then selected+=("$name") && break; fi
-    done
-  done
-  names=("${selected[@]}")
-}
-
-# Prints a line for each set-up of the service fault table: its name, its kind, and whether the gate runs all its faults.
-list_setups() {
-  [ -d node_modules ] || { echo 'Run "npm install" first.' >&2 && exit 1; }
-  node --input-type=module -e "
-    const { setups, fullyGated } = await import('./test/service-faults/table.ts');
-    for (const one of setups)
-      console.log(one.name, one.kernels || one.startMs ? 'heavy' : 'light', fullyGated.includes(one) ? 'all' : 'sample');"
-}
+failure_pattern='\| FAILED \(|law \S+ broken|: SURVIVES$|[1-9][0-9]* failed\S*( \||\))'

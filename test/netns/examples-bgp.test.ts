@@ -46,6 +46,7 @@ describeExamples(() => {
     await cluster.sh(first, 'birdc disable uplink');
     const second = await cluster.holderOf('address', first);
     await routedTo(cluster, second);
+    await cluster.eventually(async () => expect(await cluster.sh(first, 'ip address show to 192.0.2.100')).toBe(''));
     await cluster.sh(first, 'birdc enable uplink');
 
     await cluster.lab.powerOff(second);

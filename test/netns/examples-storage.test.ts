@@ -110,6 +110,15 @@ describeExamples(() => {
       expect(await cluster.sh(second, 'drbdadm dstate db')).toBe('UpToDate/UpToDate');
       expect(await constraints(second)).not.toContain('drbd-fence');
     });
+    const isReported = (state: string): Promise<void> =>
+      cluster.eventually(async () =>
+        expect(await cluster.sh(second, `systole node status-attr ${first} show replication-db-copy`)).toContain(state),
+      );
+    await cluster.sh(first, 'drbdadm disconnect db');
+    await isReported('broken');
+    await cluster.eventually(async () => expect(await cluster.sh(first, 'drbdadm dstate db')).toMatch(/^Outdated/u));
+    await cluster.sh(first, 'drbdadm connect db');
+    await isReported('in-sync');
     await cluster.expectHealthy();
     await cluster.sh(second, 'systole --wait node standby');
     await cluster.holderOf('address', second);

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import process from 'node:process';
 import { expect, test } from 'vitest';
+import { tryRun } from '../lab/command.ts';
 import { Machine } from '../lab/namespaces.ts';
 import { root } from '../support/repository.ts';
 import { describeExamples, ExampleCluster } from './example-cluster.ts';
@@ -86,7 +87,8 @@ describeExamples(() => {
     await cluster.follow('Set up');
     await cluster.expectNoWarnings();
     await cluster.expectHealthy();
-    await cluster.sh('n1', 'echo one >/srv/www/before');
+    // Like an upload, it has a temporary name until it is complete.
+    await cluster.sh('n1', 'seq 20000 >/srv/www/.new; mv /srv/www/.new /srv/www/long; echo one >/srv/www/before');
     await everyNodeServes('before', 'one');
 
     await cluster.powerOff('n1');
@@ -95,7 +97,23 @@ describeExamples(() => {
     await cluster.sh(writer, 'echo two >/srv/www/after');
     await everyNodeServes('after', 'two');
     await everyNodeServes('index.html', 'Welcome');
+    await everyNodeServes('long', Array.from({ length: 20_000 }, (_, index) => index + 1).join('\n'));
     await cluster.expectHealthy();
+  });
+
+  test('web-content does not replicate from a directory that does not exist', async () => {
+    const agent = join(root, 'examples', 'web-content', 'resource.d', 'example', 'content');
+    const helpers = join(root, 'packages', 'ra', 'helpers');
+    const { code, stderr } = await tryRun([agent, 'start'], {
+      environment: {
+        PATH: `${helpers}:${process.env['PATH'] ?? ''}`,
+        SYSTOLE_NODE_NAME: 'n1',
+        OCF_RESKEY_folder: '/srv/none',
+        OCF_RESKEY_members: 'n1=10.77.0.1 n2=10.77.0.2',
+      },
+    });
+    expect(code).toBe(5); // not installed: the cluster tries other nodes
+    expect(stderr).toContain('/srv/none does not exist: create it, or mount it');
   });
 
   test('haproxy reaches its backends after a crash and a power cut, and its recipe replaces the file', async () => {

@@ -1,4 +1,5 @@
 /** The columns of the service fault table, what is not in it yet, and the cells that are known to fail. */
+import { faults } from './faults.ts';
 import type { Rule } from './judge.ts';
 import type { Setup } from './setup.ts';
 import { application, hotStandby } from './setups/application.ts';
@@ -52,14 +53,23 @@ export const setups: readonly Setup[] = [
   guestNode,
 ];
 
-/** The set-ups that the README shows. `.ci/gate` runs every fault on them. */
-export const fullyGated: readonly Setup[] = [application, hotStandby, postgresql, volume];
+const sample = ['process killed', 'move', 'power cut, and the node returns'];
+const volumeSample = [
+  ...sample,
+  'replication breaks, then a power cut',
+  "the standby's disk is restored from a snapshot, then a move",
+];
 
 /**
- * The faults that it runs on the other set-ups, except those with emulated machines, whose examples have failover tests of their
- * own in `test/netns`. `.ci/search` runs the rest.
+ * The faults that `.ci/gate` runs on a set-up: all on those that the README shows, and a sample on the others. Emulated machines are
+ * slow, so only the volume gets a sample. `.ci/search` runs the rest.
  */
-export const sampledFaults: readonly string[] = ['process killed', 'move', 'power cut, and the node returns'];
+export function gatedFaults(setup: Setup): typeof faults {
+  if ([application, hotStandby, postgresql].includes(setup)) return faults;
+  const isEmulated = setup.kernels !== undefined || setup.startMs !== undefined;
+  const names = setup === volume ? volumeSample : isEmulated ? [] : sample;
+  return faults.filter(({ name }) => names.includes(name));
+}
 
 /** Why a recipe or example has no column. A recipe and the example that is generated from it share an entry. */
 export const leftOut: Readonly<Record<string, string>> = {

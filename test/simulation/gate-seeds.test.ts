@@ -1,10 +1,9 @@
 /** The seeds that the gate runs must contain every feature of the simulator, alone and in combination. */
 import { type ClusterSettings, mixedLimits, planFor, quickLimits, variations } from '@systole/simulator';
 import { describe, expect, test } from 'vitest';
-import { read } from '../support/repository.ts';
+import { gateParts, mixedSeeds } from '../gate/parts.ts';
 
-const count = Number(/npm run sim -- --mixed --seeds (\d+)/u.exec(read('.ci/gate'))?.[1] ?? 0);
-const seeds = Array.from({ length: count }, (_, index) => index + 1);
+const seeds = Array.from({ length: mixedSeeds }, (_, index) => index + 1);
 const clusters = seeds.map((seed) => planFor(seed, mixedLimits(seed, quickLimits)).settings);
 
 const features: Readonly<Record<string, (settings: ClusterSettings) => boolean>> = {
@@ -24,7 +23,7 @@ const names = Object.keys(features);
 
 describe('the seeds of the gate', () => {
   test.for(names)('have %s in at least one cluster of eight', (name) => {
-    expect(countWith(name)).toBeGreaterThanOrEqual(count / 8);
+    expect(countWith(name)).toBeGreaterThanOrEqual(mixedSeeds / 8);
   });
 
   test('have at least two clusters with each pair of features', () => {
@@ -38,9 +37,9 @@ describe('the seeds of the gate', () => {
 
   test('have no-quorum-policy=ignore, and partitions without fencing', () => {
     expect(clusters.filter(({ noQuorumPolicy }) => noQuorumPolicy === 'ignore').length).toBeGreaterThanOrEqual(
-      count / 30,
+      mixedSeeds / 30,
     );
-    expect(clusters.filter(({ fencing }) => !fencing).length).toBeGreaterThanOrEqual(count / 15);
+    expect(clusters.filter(({ fencing }) => !fencing).length).toBeGreaterThanOrEqual(mixedSeeds / 15);
   });
 
   test('combine service commands with a volume, rolls and a node that stays off', () => {
@@ -54,7 +53,11 @@ describe('the seeds of the gate', () => {
   });
 
   test('include a careless operator, whose plans exclude all other variations', () => {
-    expect(read('.ci/gate')).toMatch(/npm run sim -- --careless --seeds \d+/u);
+    expect(
+      gateParts([])
+        .map(({ command }) => command)
+        .join('\n'),
+    ).toMatch(/npm run sim -- --careless --seeds \d+/u);
   });
 
   // These exclude the other variations too, and have their own test files.
@@ -73,7 +76,7 @@ describe('the seeds of the gate', () => {
   ]);
   test.for(variations.filter(({ flag }) => !apart.has(flag)))('draw --$flag', ({ limit }) => {
     expect(seeds.filter((seed) => mixedLimits(seed, quickLimits)[limit] === true).length).toBeGreaterThanOrEqual(
-      count / 30,
+      mixedSeeds / 30,
     );
   });
 });

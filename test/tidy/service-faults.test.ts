@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { faults } from '../service-faults/faults.ts';
 import { judge, type Observations } from '../service-faults/judge.ts';
 import type { Probe } from '../service-faults/observer.ts';
-import { knownFailures, leftOut, sampledFaults, setups } from '../service-faults/table.ts';
+import { gatedFaults, knownFailures, leftOut, setups } from '../service-faults/table.ts';
 import { deadlinesOf } from '../service-faults/truth.ts';
 import { root } from '../support/repository.ts';
 
@@ -22,9 +22,9 @@ test('every known failure names a cell', () => {
   expect(cells).toEqual(expect.arrayContaining(knownFailures.map(({ setup, fault }) => `${setup}: ${fault}`)));
 });
 
-test("the gate's sample names faults that apply to every set-up", () => {
-  const universal = faults.filter(({ appliesTo }) => appliesTo === undefined).map(({ name }) => name);
-  expect(universal).toEqual(expect.arrayContaining([...sampledFaults]));
+test("the gate's samples name existing faults", () => {
+  const counts = Object.fromEntries(setups.map((setup) => [setup.name, gatedFaults(setup).length]));
+  expect(counts).toMatchObject({ postgresql: faults.length, volume: 5, redis: 3, drbd: 0 });
 });
 
 /** Each sample lists its copies as `NODE:PID`. */

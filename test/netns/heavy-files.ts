@@ -1,0 +1,23 @@
+/** The tests that use all CPUs or boot a guest kernel. The others mostly wait, so several can run concurrently. */
+export const heavyFiles: readonly string[] = [
+  'ansible',
+  'arm64',
+  'booth',
+  'cluster-file-system',
+  'examples-lvs-pair',
+  'examples-storage',
+  'examples-virtual-machines',
+  'fast-failover',
+  'first-cluster',
+  'ipvs',
+  'pacemaker-parity',
+  'replicated-data',
+  'scsi-fencing',
+  'self-fencing',
+  'shared-volume-group',
+  'starvation',
+  'upgrade-packages',
+  'upgrade-volume',
+  'volume-aborted-resync',
+  'volume-stand-ins',
+].map((name) => `test/netns/${name}.test.ts`);
