@@ -103,6 +103,8 @@ export interface StatusReport {
   readonly hotStandbys?: readonly string[];
   /** Those among them that have outdated instances. Absent if there are none. */
   readonly rollingRestarts?: readonly RollingRestart[];
+  /** The latest stops that ended in a kill, oldest first, from this node's log. Absent if there are none, or if read access is restricted. */
+  readonly forcedStops?: readonly ForcedStop[];
   /** The hot standbys that are missing an instance, or could not start one. Absent if there are none. */
   readonly impairedStandbys?: readonly ImpairedStandby[];
   /** The verdicts of the client probes. Absent if there are none. */
@@ -182,6 +184,14 @@ export interface OutdatedCopies {
 }
 
 /** A change or a restart that the cluster applies to a hot standby, one node at a time. */
+export interface ForcedStop {
+  readonly resource: string;
+  readonly node: string;
+  /** In milliseconds since the Unix epoch. */
+  readonly at: number;
+  readonly reason: string;
+}
+
 export interface RollingRestart {
   readonly resource: string;
   /** With `noQuorum` and `lastInstance`, it continues by itself when the missing nodes return, and with `neededServiceDown` when that service is running. */

@@ -41,6 +41,11 @@ stop_refused() {
 	reason "refused to stop: $*"
 }
 
+# Reports from a successful stop that the service had to be killed. The command that asked for the stop then fails.
+forced_stop() {
+	reason "forced stop: $*"
+}
+
 log() {
 	echo "$*" >&2
 }

@@ -71,6 +71,22 @@ test('the environment file is parsed, and its warnings contain no values', async
   expect(output).not.toMatch(/secret|Xk9/);
 });
 
+test.for([
+  ['exits', 'echo ready; exec sleep 60', '10', undefined],
+  [
+    'ignores SIGTERM',
+    'trap "" TERM; echo ready; exec sleep 60',
+    '1',
+    'forced stop: the command did not exit within 1 s of SIGTERM, so its processes were killed',
+  ],
+  ['is meant to be killed', 'trap "" TERM; echo ready; exec sleep 60', '0', undefined],
+] as const)('the stop of a command that %s', async ([, command, grace, expected]) => {
+  await act('start', { command });
+  await expect.poll(log, patiently).toContain('ready');
+  const { exitCode, exitReason } = await act('stop', { kill_after: grace });
+  expect([exitCode, exitReason]).toEqual([0, expected]);
+});
+
 test('detached descendants that ignore SIGTERM keep a probe from reporting "stopped", and do not survive a stop', async () => {
   const child = `setsid -f sh -c 'trap "" TERM; echo $$; exec sleep 60'`;
   await act('start', { command: `env -i ${child}; prlimit --locks=5: ${child}` });

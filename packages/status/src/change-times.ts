@@ -6,12 +6,14 @@ import { resourceIdOf } from '@systole/cib';
 import { silenceOf } from '@systole/diagnostics/history/logged-outages';
 import type { Departure, FindingFacts } from '@systole/diagnostics/findings/facts';
 import { confirmedManually, declaredDown, defined, isOnlyByWatchdog } from '@systole/kernel';
-import type { EventRow, FailureRow } from '@systole/api';
+import type { EventRow, FailureRow, ForcedStop } from '@systole/api';
 
 /** Maximum number of resources tracked. The least recently updated are evicted. */
 const resourcesMax = 10_000;
 /** Outputs are up to 4 kB each and travel with every status, so only those of the most recent failures are kept. */
 const outputsMax = 50;
+/** Forced stops travel with every status too. A command needs only those that it has caused. */
+const forcedStopsMax = 20;
 /** The time of a failure comes from the failing node's clock, and the time of its event from this node's. */
 const clockSkewMaxMs = 60_000;
 /** A node that is fenced for a failed stop disappears within this time. */
@@ -39,6 +41,7 @@ export class ChangeTimes {
   readonly #restarted = new Set<string>();
   readonly #failedStops = new Map<string, EventRow>();
   #quorumLostAt: number | undefined;
+  #forcedStops: readonly ForcedStop[] = [];
 
   constructor(events: EventSource) {
     for (const row of events.from(0)) this.#handle(row);
@@ -54,6 +57,10 @@ export class ChangeTimes {
       restarted: this.#restarted,
       ...defined({ quorumLostAt: this.#quorumLostAt }),
     };
+  }
+
+  get forcedStops(): readonly ForcedStop[] {
+    return this.#forcedStops;
   }
 
   #recorded(failure: FailureRow): RecordedFailure | undefined {
@@ -108,6 +115,12 @@ export class ChangeTimes {
         this.#recordOutput(row);
         this.#ended(fields, at);
         break;
+      case 'resource.killed': {
+        const stop = { resource: word(fields['resource']), node, at, reason: word(fields['exitReason']) };
+        this.#forcedStops = [...this.#forcedStops, stop].slice(-forcedStopsMax);
+        this.#ended(fields, at);
+        break;
+      }
       case 'operation.done':
         if (fields['operation'] === 'stop') this.#ended(fields, at);
         if (fields['operation'] === 'start') this.#started(resourceIdOf(word(fields['resource'])));

@@ -89,7 +89,9 @@ export class SharedStatus {
   /** Computes the status immediately, regardless of cost. For agents, on which a failover may be waiting. */
   report(): StatusReport {
     const bare = this.#bare();
-    return this.#explained(bare, this.#facts(), servicesWithData(this.#sources.node.cib, bare.resources));
+    const report = this.#explained(bare, this.#facts(), servicesWithData(this.#sources.node.cib, bare.resources));
+    const { forcedStops } = this.#changeTimes;
+    return forcedStops.length === 0 ? report : { ...report, forcedStops };
   }
 
   /**

@@ -40,3 +40,15 @@ test('the output of an earlier failure is not shown for a later one', () => {
   // This node was down during the later failure.
   expect(outputsOf([earlier], 3600, ['start'])).toEqual([undefined]);
 });
+
+test('the latest forced stops are kept', () => {
+  const killed = (at: number): EventRow => ({
+    ...failedEvent(at, 'stop'),
+    event: 'resource.killed',
+    fields: { resource: 'web', node: 'n2', exitReason: 'forced stop: too slow' },
+  });
+  const events = [...Array.from({ length: 30 }, (_, at) => killed(at)), failedEvent(40, 'stop')];
+  const { forcedStops } = new ChangeTimes({ from: () => events, listen: () => () => undefined });
+  expect(forcedStops).toHaveLength(20);
+  expect(forcedStops.at(-1)).toEqual({ resource: 'web', node: 'n2', at: 29, reason: 'forced stop: too slow' });
+});

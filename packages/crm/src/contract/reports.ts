@@ -46,7 +46,11 @@ export function operationEnded(from: string, message: ResultMessage): Report {
   const took = execMs === undefined ? {} : { execMs };
   const fields = { resource, node: from, operation, intervalMs, exitCode, status: record.status, ...took };
   const name = operationName(from, message);
-  if (isForcedStop(record)) return report('warn', 'resource.killed', `${name}: ${record.exitReason}`, fields);
+  if (isForcedStop(record))
+    return report('warn', 'resource.killed', `${name}: ${record.exitReason}`, {
+      ...fields,
+      exitReason: record.exitReason ?? '',
+    });
   if (hasSucceeded) {
     const level = isProbe || intervalMs > 0 ? 'debug' : 'info';
     return report(level, 'operation.done', `${name} done`, fields);

@@ -54,6 +54,8 @@ kill_processes() {
 }
 
 # stop_processes GRACE_MS: returns when no process is left. If one cannot be killed, the operation times out.
+# Sets `has_killed` if the command needed SIGKILL.
+has_killed=
 stop_processes() {
 	read_clock
 	kill_at_ms=$((now_ms + $1))
@@ -66,7 +68,10 @@ stop_processes() {
 		[ -n "$processes" ] || find_processes || return
 		[ -n "$processes" ] || return 0
 		read_clock
-		[ "$now_ms" -lt $kill_at_ms ] || kill_processes
+		if [ "$now_ms" -ge $kill_at_ms ]; then
+			[ "$processes" = "$session" ] || has_killed=yes
+			kill_processes
+		fi
 		sleep 0.05
 	done
 }
