@@ -30,11 +30,12 @@ import {
   variableName,
 } from './settings.ts';
 
+const timeouts = ['startTimeoutMs', 'stopTimeoutMs'] as const;
+
 /** The nodes decide their defaults, or the operator adds them later, so a repeated command compares them only if it names them. */
 const derived: readonly string[] = [
   'checkTimeout',
-  'startTimeoutMs',
-  'stopTimeoutMs',
+  ...timeouts,
   'standbyCheck',
   'standbyFiles',
   'needs',
@@ -65,7 +66,9 @@ export function withNewService(
   const fitsRecipe = settings.needs.length === 0 && (settings.fastFailoverMs ?? settings.checkTimeout) === undefined;
   if (hasOnePart && fitsRecipe && declaredStorage(settings) === undefined)
     return { configuration: withMarks(base, name), text };
-  const configuration = withMarks(withSettings(base, request, programs), name);
+  // Each program gets its own defaults, and not those of the last one.
+  const named = new Set<Setting>([...request.named, ...timeouts]);
+  const configuration = withMarks(withSettings(base, { ...request, named }, programs), name);
   const items = fromConfiguration(configuration);
   const added = items.filter(
     ({ id, kind }) => ['primitive', 'group', 'clone', 'constraint'].includes(kind) && !known.find(id),
@@ -94,6 +97,7 @@ export function isDefinedAs(
     throw refused(`${exists} (see: ${sh`systole service show ${name}`}). ${remove}`);
   const all = Object.keys({ ...noSettings, ...singleOptions }) as Setting[];
   const named = new Set(all.filter((one) => request.named.has(one) || !derived.includes(one)));
+  for (const key of timeouts) if (settings[key] === current[key]) named.delete(key);
   const after = withSettings(configuration, { ...request, named }, programs);
   const wanted = readSettings(after, serviceNamed(after, name));
   const found = differences(current, wanted);

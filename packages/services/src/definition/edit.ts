@@ -21,11 +21,14 @@ import {
   readSettings,
   type Setting,
   type Settings,
+  specialTimeouts,
   timeoutOf,
 } from './settings.ts';
 
 /** The primitive that `service add` would create for a program. */
 type Fresh = (id: string, program: Program) => Primitive;
+
+type Timeouts = ReturnType<typeof specialTimeouts>;
 
 const parameters = {
   user: 'user',
@@ -49,18 +52,20 @@ export function withSettings(
   surveyed: readonly SurveyedProgram[],
 ): Configuration {
   const { name, settings, named } = request;
-  const own = (setting: 'startTimeoutMs' | 'stopTimeoutMs') => (named.has(setting) ? settings[setting] : undefined);
-  const defaults: Settings = {
-    ...settings,
-    startTimeoutMs: own('startTimeoutMs'),
-    stopTimeoutMs: own('stopTimeoutMs'),
-    check: undefined,
-    standbyCheck: undefined,
-    standbyFiles: undefined,
-  };
+  const kept = specialTimeouts(layoutOf(before, serviceNamed(before, name)).own);
   const fresh: Fresh = (id, program) => {
     const nodes = surveyed.find((one) => isSameProgram(one.program, program))?.nodes ?? [];
-    return primitiveFrom(definitionOf(name, defaults, { program, nodes }).split('\n')[0] ?? '', id);
+    const define = (timeouts: Timeouts): Primitive => {
+      const bare = { ...settings, ...timeouts, check: undefined, standbyCheck: undefined, standbyFiles: undefined };
+      return primitiveFrom(definitionOf(name, bare, { program, nodes }).split('\n')[0] ?? '', id);
+    };
+    // A new program has the time of its predecessors, unless its unit asks for more.
+    const asked = specialTimeouts([define({ startTimeoutMs: undefined, stopTimeoutMs: undefined })]);
+    const timeout = (key: keyof Timeouts): number | undefined => {
+      if (named.has(key)) return settings[key];
+      return kept[key] !== undefined && kept[key] > (asked[key] ?? 0) ? kept[key] : undefined;
+    };
+    return define({ startTimeoutMs: timeout('startTimeoutMs'), stopTimeoutMs: timeout('stopTimeoutMs') });
   };
   const steps: readonly (readonly [boolean, (configuration: Configuration) => Configuration])[] = [
     [named.has('programs'), (one) => withPrograms(one, name, settings.programs, fresh)],
@@ -71,7 +76,7 @@ export function withSettings(
   return steps.reduce((configuration, [applies, step]) => (applies ? step(configuration) : configuration), before);
 }
 
-/** A program that is replaced keeps its primitive, with its ID, its operations and its constraints. */
+/** A program that is replaced keeps its primitive, with its ID, its monitors and its constraints. */
 function withPrograms(
   configuration: Configuration,
   name: string,
@@ -136,6 +141,9 @@ function replaceProgram(draft: Draft, old: Primitive, fresh: Primitive): void {
   if (before?.kind === after?.kind && after?.kind !== 'unit')
     assign(draft, old.id, 'parameters', parameter, after?.value);
   else putPrimitive(draft, { ...old, ...defined({ agent: fresh.agent }), parameters: fresh.parameters });
+  // Another command or project has no timeouts of its own.
+  if (before?.kind !== after?.kind || after?.kind === 'unit')
+    for (const action of ['start', 'stop'] as const) setTimeoutOf(draft, old.id, action, fresh);
   if (before?.kind !== after?.kind)
     assign(draft, old.id, 'meta', 'prevent-external-start', metaOf(fresh, 'prevent-external-start'));
   const known = before && knownChecks(before);

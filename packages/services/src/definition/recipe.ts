@@ -6,14 +6,25 @@ import { fill, readParameters } from '../recipes/recipe.ts';
 import { standbyChecks } from '../recipes/recipes.ts';
 import { comparedFiles } from './compared-files.ts';
 import type { SurveyedNode } from './preflight.ts';
-import { type Address, type Settings, stopFactor, unitMarginMs } from './settings.ts';
+import { type Address, defaultTimeoutMs, type Settings, stopFactor, unitMarginMs } from './settings.ts';
 
-/** systemd's default of 90 s, and the margin. */
-const defaultTimeoutMs = 100_000;
 /** A database asks for a far longer timeout so that it is never killed. That is no estimate of how long it takes. */
 const unitTimeoutMaxMs = 900_000;
 
 const seconds = (ms: number): number => Math.ceil(ms / 1000);
+
+/** The drivers take these timeouts for defaults, and do not pass them on to the program. */
+const defaultTimeoutsS: readonly number[] = [20, seconds(defaultTimeoutMs)];
+/** After the containers' time, Compose and the engine need the remaining third. */
+const composeStopMinMs = 45_000;
+
+const chosenSeconds = (ms: number): number => seconds(ms) + Number(defaultTimeoutsS.includes(seconds(ms)));
+
+/** The timeout of the stop operation that gives the program this much time. A command has its own parameter for that. */
+function stopSeconds(kind: Program['kind'], ms: number): number {
+  if (kind === 'command') return seconds(Math.max(ms * stopFactor, defaultTimeoutMs));
+  return chosenSeconds(kind === 'unit' ? ms + unitMarginMs : Math.max(ms * stopFactor, composeStopMinMs));
+}
 
 export const knownChecks = ({ kind, value }: Program): ReturnType<typeof standbyChecks.get> =>
   kind === 'unit' ? standbyChecks.get(value.replace(/\.service$/, '')) : undefined;
@@ -32,7 +43,6 @@ export function definitionOf(
   const known = knownChecks(program);
   const files = settings.standbyFiles ?? known?.files;
   const { compared, excluded } = comparedFiles(nodes);
-  const stopMs = stopTimeoutMs && (kind === 'unit' ? stopTimeoutMs + unitMarginMs : stopTimeoutMs * stopFactor);
   const values = {
     id: name,
     ...(kind === 'unit' && { unit: value.replace(/\.service$/, '') }),
@@ -48,10 +58,10 @@ export function definitionOf(
     }),
     url: settings.check,
     files: files ?? compared.join(' '),
-    except: files === undefined ? excluded.join(' ') : undefined,
+    except: files === undefined && compared.length > 0 ? excluded.join(' ') : undefined,
     check: settings.standbyCheck ?? known?.check,
-    start_timeout: `${seconds(startTimeoutMs ?? fromUnit('startTimeoutMs'))}s`,
-    stop_timeout: `${seconds(stopMs === undefined ? fromUnit('stopTimeoutMs') : Math.max(stopMs, defaultTimeoutMs))}s`,
+    start_timeout: `${startTimeoutMs === undefined ? seconds(fromUnit('startTimeoutMs')) : chosenSeconds(startTimeoutMs)}s`,
+    stop_timeout: `${stopTimeoutMs === undefined ? seconds(fromUnit('stopTimeoutMs')) : stopSeconds(kind, stopTimeoutMs)}s`,
     ...(address && { ip: address.ip, cidr_netmask: address.prefix, nic: settings.nic }),
   };
   const single = kind === 'compose' ? compose : application;

@@ -86,6 +86,8 @@ export const declaredStorage = (settings: Settings): string | undefined =>
 
 /** The cluster's stop timeout must expire after the unit's own. */
 export const unitMarginMs = 10_000;
+/** systemd's default of 90 s, and the margin. */
+export const defaultTimeoutMs = 100_000;
 /** A command gets at most three quarters of its stop timeout, and Compose two thirds. */
 export const stopFactor = 1.5;
 
@@ -141,6 +143,16 @@ function stopTimeOf(primitive: Primitive): number | undefined {
   const ms = timeoutOf(primitive, 'stop');
   if (ms === undefined) return undefined;
   return kind === 'compose' ? Math.floor(ms / stopFactor / 1000) * 1000 : ms - (ms > unitMarginMs ? unitMarginMs : 0);
+}
+
+/** The timeouts that these programs have instead of the defaults, whether an operator or a unit has asked for them. */
+export function specialTimeouts(programs: readonly Primitive[]): Pick<Settings, 'startTimeoutMs' | 'stopTimeoutMs'> {
+  const special = (action: 'start' | 'stop') => programs.filter((one) => timeoutOf(one, action) !== defaultTimeoutMs);
+  const commands = programs.filter((one) => programOf(one)?.kind === 'command');
+  return {
+    startTimeoutMs: longest(special('start').map((one) => timeoutOf(one, 'start'))),
+    stopTimeoutMs: longest([...special('stop'), ...commands].map(stopTimeOf)),
+  };
 }
 
 const longest = (all: readonly (number | undefined)[]): number | undefined =>

@@ -190,3 +190,48 @@ describe("a value under a service's name", () => {
     expect(route).toEqual({ ids: ['web'], remark: expect.stringContaining('does not affect web-ip') as string });
   });
 });
+
+describe('the timeouts', () => {
+  const timeouts = (configuration: Configuration): string =>
+    [
+      ...(printed(configuration)
+        .split('\n')[0]
+        ?.matchAll(/(?:op st\w+ timeout|kill_after)=(\w+)/g) ?? []),
+    ]
+      .map(([, value]) => value)
+      .join(' ');
+  const slow = [node('n1', { startTimeoutMs: 200_000, stopTimeoutMs: 300_000 })];
+  function replaced(line: string, options: string, nodes = [node('n1')]): string {
+    const before = create(line);
+    const request = change(before, `web ${options}`);
+    return timeouts(stagesOf(before, request, surveyed(request, nodes)).final);
+  }
+
+  test.for([
+    ['--unit a --stop-timeout 30s', '100s 40s'],
+    ['--unit a --start-timeout 100s --stop-timeout 90s', '101s 101s'],
+    ['--unit a --start-timeout 20s --stop-timeout 10s', '21s 21s'],
+    ['--command a --stop-timeout 3min', '180 100s 270s'],
+    ['--compose /srv/a --stop-timeout 40s', '100s 60s'],
+    ['--compose /srv/a --stop-timeout 5s', '100s 45s'],
+  ])('of %s are never taken for defaults', ([options, expected]) => {
+    expect(timeouts(create(`web ${options}`))).toBe(expected);
+  });
+
+  test('of a new unit are those that "service add" would give it', () => {
+    expect(replaced('web --unit a', '--unit b', slow)).toBe(
+      timeouts(added(service('web --unit b'), undefined, slow).configuration),
+    );
+    expect(replaced('web --unit a', '--unit b', slow)).toBe('210s 310s');
+    expect(replaced('web --command a', '--unit b', slow)).toBe('210s 310s');
+  });
+
+  test('that the operator has chosen apply to the new program, unless its unit asks for more', () => {
+    expect(replaced('web --unit a --stop-timeout 10min', '--unit b', slow)).toBe('210s 610s');
+    expect(replaced('web --unit a --stop-timeout 2min', '--unit b', slow)).toBe('210s 310s');
+    expect(replaced('web --unit a --stop-timeout 30s', '--unit b')).toBe('100s 40s');
+    expect(replaced('web --unit a --stop-timeout 2min', '--command b')).toBe('120 100s 180s');
+    expect(replaced('web --command a --stop-timeout 2min', '--unit b')).toBe('100s 130s');
+    expect(replaced('web --unit a --stop-timeout 2min', '--compose /srv/b')).toBe('100s 180s');
+  });
+});
