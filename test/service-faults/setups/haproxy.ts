@@ -18,7 +18,7 @@ mkdir /run/www; echo shop >/run/www/index.html; busybox httpd -p 8080 -h /run/ww
     );
   },
   configure: (cluster) => followExample(cluster, 'haproxy', 'Set up'),
-  resource: 'address',
+  resource: 'proxies-ip',
   check: { intervalMs: 5000 },
   request: `curl -fsm 2 http://${serviceAddress}/`,
   // The worker has the master's command line, and the master exits with it.

@@ -122,7 +122,7 @@ export class Draft {
       const what = kindWords[before.kind];
       throw new LanguageProblem(`the ${what} "${item.id}" already exists`, {
         place: item.place,
-        hint: `To change it, use set, edit or load update. To replace it, run delete ${item.id} first.`,
+        hint: 'Choose another ID. To change the existing one, use set or edit.',
         code: 'refused',
       });
     } else this.#addNew(withTypedDefaults(item, this), true);

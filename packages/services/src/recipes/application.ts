@@ -37,7 +37,7 @@ export const engine: Parameter = {
 export const supervisionParameters = (project = ''): readonly Parameter[] => [
   healthCheck,
   { name: 'files', meaning: 'the files that must be the same on all nodes', kind: 'words', isOptional: true },
-  { name: 'except', meaning: 'those of the files that may differ', kind: 'words', isOptional: true },
+  { name: 'except', meaning: 'those of the files that may differ', kind: 'words', isOptional: true, requires: 'files' },
   {
     name: 'check',
     meaning: `a command that checks a standby${project === '' ? '' : ' (default for Compose: a test of the project)'}`,
@@ -55,7 +55,14 @@ export const supervisionParameters = (project = ''): readonly Parameter[] => [
     kind: 'duration',
     fallback: '100s',
   },
-  { name: 'stop_timeout', meaning: 'the time allowed for a stop', kind: 'duration', fallback: '100s' },
+  {
+    name: 'stop_timeout',
+    meaning: 'the time allowed for a stop (default: 100s, or enough for kill_after)',
+    kind: 'duration',
+    isOptional: true,
+    // A command gets at most three quarters of it.
+    derived: (values) => `${Math.max(100, Math.ceil(1.5 * Number(values.get('kill_after'))) || 0)}s`,
+  },
 ];
 
 export const supervision =

@@ -1,5 +1,6 @@
 /** A recipe's cluster properties and policies are only defaults: they never override what the operator has set. */
 import { type AttributeSet, type Configuration, fenceDevicesIn } from '@systole/cib';
+import { sh, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { readValue, withValue } from '@systole/language/model/values';
 import { fitted } from './fitted.ts';
@@ -30,6 +31,14 @@ const withoutDecidedProperties = (base: Configuration, text: string): string =>
 /** Applies a recipe's statements. Throws if they conflict with the configuration. */
 export function withRecipe(base: Configuration, name: string, text: string): Configuration {
   const before = new Draft(base);
+  const [taken] = [...text.matchAll(/^(?:primitive|group|clone|colocation|order|location) (\S+)/gm)].flatMap(
+    ([, id = '']) => before.find(id)?.id ?? [],
+  );
+  if (taken !== undefined)
+    throw new SystoleError(
+      'refused',
+      `${taken} already exists. ${name.startsWith('fence-') ? 'To change it' : 'For another service, choose a name with id=NAME. To change the existing one'}, run: ${sh`systole configure edit ${taken}`}`,
+    );
   const draft = new Draft(fitted(base, name, withoutDecidedProperties(base, text)));
   for (const { id, kind } of draft.items) {
     if (!['primitive', 'group', 'clone'].includes(kind) || before.find(id) !== undefined) continue;

@@ -9,10 +9,19 @@ const named = (name: string, what: string, fallback: string): Parameter => ({
   fallback,
 });
 
-const addressParameters: readonly Parameter[] = [
+/** The ID of a part follows the service's name, so that two services never collide. `usual` is its ID under the default name. */
+const part = (name: string, what: string, suffix: string, [service, usual]: readonly string[] = []): Parameter => ({
+  name,
+  meaning: `name of the ${what} (default: ID-${suffix}${usual === undefined ? '' : `, or ${usual} if ID is ${service}`})`,
+  kind: 'id',
+  isOptional: true,
+  derived: (values) => (values.get('id') === service ? usual : `${values.get('id')}-${suffix}`),
+});
+
+const addressParameters = (usual?: readonly string[]): readonly Parameter[] => [
   address,
   ...addressOptions,
-  named('address_id', 'IP address', 'address'),
+  part('address_id', 'IP address', 'ip', usual),
 ];
 
 const addressLines = `primitive {address_id} ocf:systole:vip \\
@@ -49,7 +58,7 @@ export const postgresqlRecipe: Recipe = {
     `Before version ${oldestPostgresql}, the resource uses ocf:heartbeat:pgsql (rep_mode), and a failed primary does not rejoin automatically.`,
   parameters: [
     named('id', 'clone', 'database'),
-    named('server_id', 'server', 'pgsql'),
+    part('server_id', 'server', 'server', ['database', 'pgsql']),
     { name: 'nodes', meaning: 'the two nodes, separated by a space', kind: 'words' },
     { name: 'version', meaning: 'the major version of PostgreSQL', kind: 'number', fallback: '15' },
     { name: 'cluster', meaning: "the name of Debian's database cluster", fallback: 'main' },
@@ -62,7 +71,7 @@ export const postgresqlRecipe: Recipe = {
     },
     { name: 'port', meaning: 'the TCP port (default: 5432)', kind: 'number', isOptional: true },
     { name: 'user', meaning: 'the replication user', fallback: 'replicator' },
-    ...addressParameters,
+    ...addressParameters(['database', 'address']),
   ],
   // A promotion replays the remaining WAL, which can take long. The agent itself notices if that hangs.
   text: `primitive {server_id} ocf:systole:pgsql \\
@@ -86,9 +95,9 @@ const haproxy: Recipe = {
   details: 'HAProxy must not start at boot, and must listen on all addresses (bind :80).',
   parameters: [
     named('id', 'clone', 'proxies'),
-    named('server_id', 'server', 'proxy'),
+    part('server_id', 'server', 'server', ['proxies', 'proxy']),
     healthCheck,
-    ...addressParameters,
+    ...addressParameters(),
   ],
   text: `primitive {server_id} systemd:haproxy \\
     meta prevent-external-start=true standby-files=/etc/haproxy standby-check="haproxy -c -f /etc/haproxy/haproxy.cfg"{url? health-check={url}} \\
@@ -105,9 +114,9 @@ const redis: Recipe = {
   details: 'Prepare the servers first, as examples/redis/README.md describes. Replication is asynchronous.',
   parameters: [
     named('id', 'clone', 'store'),
-    named('server_id', 'server', 'redis'),
+    part('server_id', 'server', 'server', ['store', 'redis']),
     { name: 'config', meaning: "the server's configuration file", kind: 'path', fallback: '/etc/redis/redis.conf' },
-    ...addressParameters,
+    ...addressParameters(),
   ],
   text: `primitive {server_id} ocf:systole:redis params config={config} appendonly=true \\
     meta standby-files={config} \\
@@ -132,7 +141,7 @@ const nfs: Recipe = {
     { name: 'directory', meaning: 'the mount point', kind: 'path', fallback: '/srv/export' },
     { name: 'fstype', meaning: 'the file system type', fallback: 'ext4' },
     { name: 'clients', meaning: 'the network that may mount it, such as 10.0.0.0/24' },
-    ...addressParameters,
+    ...addressParameters(),
   ],
   text: `primitive {id}-disk ocf:heartbeat:Filesystem \\
     params device={device} directory={directory} fstype={fstype} \\
@@ -157,13 +166,13 @@ const drbd: Recipe = {
     'Create the DRBD device first, as examples/drbd/README.md describes. Add your service to the group afterwards.',
   parameters: [
     named('id', 'group', 'service'),
-    named('clone_id', 'DRBD clone', 'copies'),
-    named('filesystem_id', 'file system', 'data'),
+    part('clone_id', 'DRBD clone', 'copies', ['service', 'copies']),
+    part('filesystem_id', 'file system', 'fs', ['service', 'data']),
     { name: 'resource', meaning: 'the name of the resource in the configuration of DRBD', kind: 'id' },
     { name: 'device', meaning: 'the DRBD device', kind: 'path', fallback: '/dev/drbd0' },
     { name: 'directory', meaning: 'the mount point', kind: 'path' },
     { name: 'fstype', meaning: 'the file system type', fallback: 'ext4' },
-    ...addressParameters,
+    ...addressParameters(),
   ],
   text: `primitive {resource}-copy ocf:linbit:drbd params drbd_resource={resource} \\
     meta standby-files=/etc/drbd.d standby-check="modprobe --dry-run drbd" health-check=check-drbd health-check-timeout=30s \\
