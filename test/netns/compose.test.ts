@@ -29,14 +29,14 @@ test(
     await machine.boot();
     const sh = (script: string): Promise<string> =>
       machine.run('sh', '-ec', `mkdir -p /run/shop; cd /run/shop; ${script}`);
-    const act = async (action: string, intervalMs = 0): Promise<string> => {
+    const act = async (action: string, intervalMs = 0, timeoutMs = 100_000): Promise<string> => {
       const { code, stderr } = await machine.tryRun([join(root, 'packages/ra/agents/compose/compose'), action], {
         environment: {
           PATH: '/usr/sbin:/usr/bin:/sbin:/bin',
           OCF_RESKEY_directory: '/run/shop',
           OCF_RESKEY_engine: 'podman',
           OCF_RESKEY_CRM_meta_interval: String(intervalMs),
-          OCF_RESKEY_CRM_meta_timeout: '100000',
+          OCF_RESKEY_CRM_meta_timeout: String(timeoutMs),
         },
         timeoutMs: 100_000,
       });
@@ -58,6 +58,12 @@ test(
       await sh('podman start shop_web_1');
       expect(await act('monitor')).toMatch(/^0 started outside the cluster/u);
       expect([await act('kill'), (await sh('podman wait shop_web_1')).trim()]).toEqual(['0', '137']);
+
+      // A chosen stop timeout replaces the engine's grace period of 10 s.
+      const slow = service('ledger', 'trap "sleep 13; exit 0" TERM; while sleep 0.2; do :; done');
+      await sh(`podman rm --all --force; cat >compose.yaml <<'END'\nservices:\n${slow}END`);
+      expect([await act('start'), await act('stop', 0, 60_000)]).toEqual(['0', '0']);
+      expect((await sh('podman wait shop_ledger_1')).trim()).toBe('0');
     } finally {
       await machine.powerOff();
     }

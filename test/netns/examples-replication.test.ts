@@ -117,21 +117,21 @@ describeExamples(() => {
     const write = `[ "$(printf 'SADD orders %s\\nWAIT 1 1000\\n' $i | ${redis} | xargs | tr 2 1)" = '1 1' ]`;
     const expectNoLoss = await startClient(cluster, write, `${redis} SMEMBERS orders`);
 
-    const first = await cluster.holderOf('address');
+    const first = await cluster.holderOf('store-ip');
     await cluster.sh(first, 'systole --wait node standby; systole --wait node online');
-    const second = await cluster.holderOf('address', first);
+    const second = await cluster.holderOf('store-ip', first);
     await expectNoLoss();
 
     await cluster.powerOff(second);
-    const third = await cluster.holderOf('address', second);
+    const third = await cluster.holderOf('store-ip', second);
     await expectNoLoss();
     await cluster.expectHealthy();
-    expect(await cluster.holderOf('address')).toBe(third);
+    expect(await cluster.holderOf('store-ip')).toBe(third);
 
     await cluster.patchAndRestart();
     await expectNoLoss();
 
-    await cluster.remove('address', 'store', 'redis');
+    await cluster.remove('store-ip', 'store', 'redis');
     await cluster.follow('Use the recipe');
     await expectNoLoss();
     await cluster.expectHealthy();

@@ -18,21 +18,26 @@ async function expectReady(cluster: ExampleCluster): Promise<void> {
 }
 
 /** Cuts the active node's power, and moves the service back gracefully when that node has returned. */
-async function failOverAndBack(cluster: ExampleCluster, writes: AcknowledgedWrites, read: string): Promise<void> {
+async function failOverAndBack(
+  cluster: ExampleCluster,
+  writes: AcknowledgedWrites,
+  read: string,
+  addressId = 'address',
+): Promise<void> {
   const expectNoLoss = async (): Promise<void> => {
     await writes.continue();
     expect(await writes.lost(() => cluster.sh('client', read))).toEqual([]);
   };
-  const first = await cluster.holderOf('address');
+  const first = await cluster.holderOf(addressId);
   await writes.continue();
   await cluster.powerOff(first);
   await expectNoLoss();
-  expect(await cluster.holderOf('address')).toBe(other(first));
+  expect(await cluster.holderOf(addressId)).toBe(other(first));
 
   await cluster.expectHealthy();
   await cluster.sh(other(first), 'systole --wait node standby');
   await expectNoLoss();
-  expect(await cluster.holderOf('address')).toBe(first);
+  expect(await cluster.holderOf(addressId)).toBe(first);
   expect(await cluster.fencedNodes()).toEqual([first]);
 }
 
@@ -66,16 +71,16 @@ describeExamples(() => {
     const open = 'exec 9>/mnt/orders && flock 9 || exit';
     const writes = new AcknowledgedWrites(cluster.machines.client, 'echo $i >&9 && sync --data /mnt/orders', open);
     const read = 'dd if=/mnt/orders iflag=direct bs=1M status=none';
-    await failOverAndBack(cluster, writes, read);
+    await failOverAndBack(cluster, writes, read, section === kernelServer ? 'nfs-ip' : 'address');
     if (section === kernelServer) {
       await cluster.sh('n1', 'systole node online n1 n2');
       // With an empty export cache, the kernel's threads wait for rpc.mountd.
-      await cluster.sh(await cluster.holderOf('address'), 'systemctl kill -s STOP nfs-mountd; exportfs -f');
+      await cluster.sh(await cluster.holderOf('nfs-ip'), 'systemctl kill -s STOP nfs-mountd; exportfs -f');
       await cluster.eventually(async () =>
         expect((await cluster.trySh('n1', 'systole status')).stdout).toContain('health check failed'),
       );
       await writes.continue();
-      await cluster.remove('nfs', 'nfs-disk', 'nfs-server', 'nfs-export', 'address');
+      await cluster.remove('nfs', 'nfs-disk', 'nfs-server', 'nfs-export', 'nfs-ip');
       await cluster.follow('Use the recipe');
       await writes.continue();
       await cluster.patchAndRestart();
@@ -93,7 +98,7 @@ describeExamples(() => {
     const constraints = (node: string): Promise<string> => cluster.sh(node, 'systole configure show type:location');
     await cluster.follow('Set up');
     await expectReady(cluster);
-    const first = await cluster.holderOf('address');
+    const first = await cluster.holderOf('service-ip');
     const second = other(first);
     const writes = new AcknowledgedWrites(
       cluster.lab.machine(first),
@@ -102,7 +107,7 @@ describeExamples(() => {
     await writes.continue();
 
     await cluster.powerOff(first);
-    await cluster.holderOf('address', first);
+    await cluster.holderOf('service-ip', first);
     expect(await writes.lost(() => cluster.sh(second, 'cat /srv/db/orders'))).toEqual([]);
     await cluster.sh(second, 'echo written while alone >/srv/db/note; sync');
 
@@ -121,15 +126,15 @@ describeExamples(() => {
     await isReported('in-sync');
     await cluster.expectHealthy();
     await cluster.sh(second, 'systole --wait node standby');
-    await cluster.holderOf('address', second);
+    await cluster.holderOf('service-ip', second);
     expect(await cluster.sh(first, 'cat /srv/db/note')).toBe('written while alone');
 
     await cluster.sh(second, 'systole node online');
-    await cluster.remove('service', 'data', 'address', 'copies', 'db-copy');
+    await cluster.remove('service', 'data', 'service-ip', 'copies', 'db-copy');
     await cluster.follow('Use the recipe');
     await cluster.expectHealthy();
     await cluster.patchAndRestart();
-    expect(await cluster.sh(await cluster.holderOf('address'), 'cat /srv/db/note')).toBe('written while alone');
+    expect(await cluster.sh(await cluster.holderOf('service-ip'), 'cat /srv/db/note')).toBe('written while alone');
     await cluster.expectNoWarnings();
     await cluster.expectHealthy();
     expect(await cluster.fencedNodes()).toEqual([first]);

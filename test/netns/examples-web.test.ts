@@ -134,17 +134,17 @@ describeExamples(() => {
     await cluster.expectHealthy();
     await balances();
 
-    const active = await cluster.holderOf('address');
+    const active = await cluster.holderOf('proxies-ip');
     await cluster.sh(active, 'systemctl kill -s KILL haproxy');
     await balances();
 
     await cluster.powerOff(active);
-    await cluster.holderOf('address', active);
+    await cluster.holderOf('proxies-ip', active);
     await balances();
     await cluster.eventually(() => cluster.sh(active, 'systole --wait resource cleanup proxy'));
     await cluster.expectHealthy();
 
-    await cluster.remove('address', 'proxies', 'proxy');
+    await cluster.remove('proxies-ip', 'proxies', 'proxy');
     await cluster.follow('Use the recipe');
     await balances();
     await cluster.patchAndRestart();

@@ -29,7 +29,7 @@ test('a start waits for the promotion', () => {
   const cluster = running(`${database}\nproperty stop-all-resources=true`).configure(
     'property stop-all-resources=false',
   );
-  expect(waits(cluster, 'promote pg n1', 'start shop n3')).toBe(true);
+  expect(waits(cluster, 'promote pg:0 n1', 'start shop n3')).toBe(true);
 });
 
 test('a start during a switchover waits for the new primary', () => {
@@ -37,7 +37,7 @@ test('a start during a switchover waits for the new primary', () => {
     `${database}\nlocation off shop -inf: n3\nlocation off1 shop -inf: n1\nlocation off2 shop -inf: n2`,
   );
   cluster.configure('delete off\nlocation away db role=Promoted -inf: n1');
-  expect(waits(cluster, 'promote pg n2', 'start shop n3')).toBe(true);
+  expect(waits(cluster, 'promote pg:1 n2', 'start shop n3')).toBe(true);
 });
 
 test('a running service is not disturbed by a switchover, a failover, or the lack of a primary', () => {

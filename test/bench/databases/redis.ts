@@ -12,7 +12,7 @@ const ask = ({ lab }: TestCluster, ...words: readonly string[]): Promise<string>
 export async function redis(): Promise<Database> {
   return {
     nodes: ['n1', 'n2', 'n3'],
-    configuration: await example('redis/redis.crm'),
+    configuration: (await example('redis/redis.crm')).replaceAll('store-ip', 'address'),
     prepare: prepareRedis,
     server: 'redis-server',
     create: () => Promise.resolve(),

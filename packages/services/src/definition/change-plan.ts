@@ -27,6 +27,7 @@ import type { ServiceChange } from '../steps/steps.ts';
 import { assign, changeMembers, edited, freeId, putPrimitive } from './draft-edits.ts';
 import { withSettings } from './edit.ts';
 import { withAddresses } from './edit-addresses.ts';
+import { refuseIneffectiveOptions } from './ineffective-options.ts';
 import { withMarks } from './marks.ts';
 import type { SurveyedProgram } from './preflight.ts';
 import { isSameIp, type ServiceRequest } from './request.ts';
@@ -70,6 +71,7 @@ interface Stages {
 /** A change also marks a service that is not marked yet. That is never a change by itself, so a repeated command does nothing. */
 export function stagesOf(before: Configuration, request: ServiceRequest, programs: readonly SurveyedProgram[]): Stages {
   const stages = editedStages(before, request, programs);
+  refuseIneffectiveOptions(request, stages.final);
   if (diff({ ...emptyCib, configuration: before }, { ...emptyCib, configuration: stages.final }).edits.length === 0)
     return stages;
   const interim = withMarks(stages.interim, request.name);

@@ -4,7 +4,7 @@ import { formatDuration } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import type { ServiceRequest } from './request.ts';
 
-/** @throws SystoleError `refused` if the request sets the option for a service without a volume. */
+/** @throws SystoleError `refused` if the request sets the option where it has no effect. */
 export function fastFailoverWarnings({ name, named }: ServiceRequest, after: Configuration): readonly string[] {
   const found = fastFailoversOf(after).find(({ service }) => service.name === name);
   if (found === undefined) return [];
@@ -12,6 +12,7 @@ export function fastFailoverWarnings({ name, named }: ServiceRequest, after: Con
   const isNamed = named.has('fastFailoverMs');
   if (isNamed && service.volume === undefined)
     throw refused(`--fast-failover requires a replicated volume; give ${name} one with --data and --disk`);
+  if (obstacle !== undefined && isNamed) throw refused(`--fast-failover would have no effect, because ${obstacle}`);
   if (obstacle !== undefined) return [`--fast-failover has no effect, because ${obstacle}`];
   if (!isNamed) return [];
   return [

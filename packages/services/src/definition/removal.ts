@@ -8,7 +8,7 @@ import {
   type ServiceParts,
   servicesOfConfiguration,
 } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { sh, SystoleError } from '@systole/kernel';
 import { setRole } from '@systole/language/edits/resource-meta';
 import { operationTimeouts } from '../parts.ts';
 import type { ServiceRemoval } from '../steps/steps.ts';
@@ -17,11 +17,20 @@ import { edited } from './draft-edits.ts';
 
 const clusterMarginMs = 60_000;
 
-/** The services that start after this one, each with its order constraint. */
-export const dependentsOf = (configuration: Configuration, name: string) =>
-  servicesOfConfiguration(configuration).flatMap(({ name: dependent, needs }) =>
-    needs.filter(({ service }) => service === name).map(({ order }) => ({ dependent, order })),
-  );
+/** @throws SystoleError `refused` if another service starts after this one, and would lose what it needs. */
+export function needNoDependents(configuration: Configuration, name: string): void {
+  for (const { name: dependent, needs } of servicesOfConfiguration(configuration)) {
+    const need = needs.find(({ service }) => service === name);
+    if (need === undefined) continue;
+    const release = need.isSetting
+      ? sh`systole service set ${dependent} --unset ${`needs=${name}`}`
+      : sh`systole configure delete ${need.order}`;
+    throw new SystoleError(
+      'refused',
+      `${dependent} needs ${name}. If it no longer does, run: ${release}. To remove ${name} anyway, use --force`,
+    );
+  }
+}
 
 /**
  * Refuses before the service is stopped if the ACLs deny its deletion. If they are hidden or use groups, only the daemon can

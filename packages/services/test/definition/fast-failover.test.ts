@@ -29,5 +29,8 @@ test('a change that takes its effect away says so', () => {
 
 test('it needs a volume, and a delay that outlasts a change of the membership', () => {
   expect(() => set('--fast-failover 1s', 'primitive wiki systemd:wiki')).toThrow('requires a replicated volume');
+  expect(() => set('--fast-failover 2s --needs db', `${fastWiki}primitive db systemd:db`)).toThrow(
+    'would have no effect',
+  );
   expect(() => set('--fast-failover 100ms')).toThrow('at least 500ms');
 });

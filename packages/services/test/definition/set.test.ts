@@ -1,11 +1,12 @@
-import { type Configuration, recoveryOf, servicesOfConfiguration } from '@systole/cib';
+import { allPrimitives, type Configuration, recoveryOf, servicesOfConfiguration } from '@systole/cib';
 import { fromConfiguration } from '@systole/language/model/items';
 import { printItems } from '@systole/language/print/print';
 import { describe, expect, test } from 'vitest';
+import { fastWiki } from '../../../../test/support/fast-failover.ts';
 import { commandLine } from '../../../cli/src/commands/service/procedure.ts';
 import { configured } from '../../../cli/test/support.ts';
 import { describeEffects, stagesOf, startupOf } from '../../src/definition/change-plan.ts';
-import { optionsOf, withoutSecretSettings } from '../../src/definition/settings.ts';
+import { optionsOf, parameterOf, withoutSecretSettings } from '../../src/definition/settings.ts';
 import { outsideCopies } from '../../src/definition/unit-installation.ts';
 import { routeMeta, routeParameter } from '../../src/definition/value-routes.ts';
 import { fitted } from '../../src/recipes/fitted.ts';
@@ -55,7 +56,8 @@ describe('the settings of a service', () => {
 
 describe('service set', () => {
   test.each([
-    [web, 'web --unit shop --ip 10.0.0.100 --check http://localhost/ --stateless --start-timeout 100s'],
+    [web, 'web --unit shop --ip 10.0.0.100 --check http://localhost/ --stateless'],
+    [create('web --unit shop --start-timeout 100s'), 'web --start-timeout 100s'],
     [web, 'web --unset needs=db --unset nic'],
     [single, 'web --env PASSWORD=hunter2 --env A=1 --ip 10.0.0.100 --user u'],
   ])('changes nothing if the settings are the same: %#', (before, line) => expect(set(before, line)).toEqual(before));
@@ -193,12 +195,12 @@ describe("a value under a service's name", () => {
 
 describe('the timeouts', () => {
   const timeouts = (configuration: Configuration): string =>
-    [
-      ...(printed(configuration)
-        .split('\n')[0]
-        ?.matchAll(/(?:op st\w+ timeout|kill_after)=(\w+)/g) ?? []),
-    ]
-      .map(([, value]) => value)
+    allPrimitives(configuration.resources)
+      .flatMap((one) => [
+        parameterOf(one, 'kill_after') ?? [],
+        one.operations.list.flatMap(({ name, timeout = '' }) => (name === 'monitor' ? [] : timeout)),
+      ])
+      .flat()
       .join(' ');
   const slow = [node('n1', { startTimeoutMs: 200_000, stopTimeoutMs: 300_000 })];
   function replaced(line: string, options: string, nodes = [node('n1')]): string {
@@ -234,4 +236,18 @@ describe('the timeouts', () => {
     expect(replaced('web --command a --stop-timeout 2min', '--unit b')).toBe('100s 130s');
     expect(replaced('web --unit a --stop-timeout 2min', '--compose /srv/b')).toBe('100s 180s');
   });
+});
+
+test.for([
+  ['primitive web systemd:web', '--check-timeout 10s', '--check-timeout requires --check'],
+  ['primitive web ocf:systole:vip params ip=10.0.0.9', '--stop-timeout 1min', '--stop-timeout does not apply to web'],
+  [
+    'primitive a ocf:test:db\nclone web a meta promotable=true',
+    '--local-data',
+    'each instance of web has its own data',
+  ],
+  [fastWiki.replaceAll('wiki', 'web'), '--local-data', 'web has a replicated volume'],
+  [fastWiki.replaceAll('wiki', 'web'), '--shared-data', 'web has a replicated volume'],
+] as const)('an option without an effect is refused: %#', ([text, options, message]) => {
+  expect(() => set(configured(text), `web ${options}`)).toThrow(message);
 });

@@ -103,7 +103,7 @@ async function explained(
   const meanwhile =
     nodes.length > 0
       ? `It is currently running on ${nodes.join(', ')} with the failed release.`
-      : 'Meanwhile, the cluster keeps trying to start it on all nodes.';
+      : 'Meanwhile, the cluster keeps trying to start it.';
   const advice =
     failedNode === undefined
       ? `To ${code === 'refused' ? 'try again' : 'continue'}, run: ${again}`

@@ -5,7 +5,7 @@ import { defined, sh, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { progressOf } from '@systole/procedures/driven-record';
 import { stepOrigin } from '@systole/procedures/driven/driver';
-import { dependentsOf, needPermission, planRemoval, withStopped } from '@systole/services/definition/removal';
+import { needNoDependents, needPermission, planRemoval, withStopped } from '@systole/services/definition/removal';
 import { readSettings } from '@systole/services/definition/settings';
 import { serviceNamed } from '@systole/services/parts';
 import { kinds } from '@systole/services/steps/kinds';
@@ -30,10 +30,7 @@ export async function remove(context: Context, name: string): Promise<void> {
       `${describeProcedure(procedure)} has not finished yet, and the cluster is continuing it; see: systole status`,
     );
   const named = serviceNamed(current, name);
-  for (const { dependent, order } of dependentsOf(current, name))
-    context.remark(
-      `warning: ${dependent} needs ${name}, and may not work without it; the order ${order} is deleted too`,
-    );
+  if (!context.options.isForced) needNoDependents(current, name);
   if (context.options.isDryRun) {
     if (named.volume !== undefined) await planRelease(context, current, named, await context.client.status());
     const edit = (draft: Draft): void => removeService(draft, named.ids);
@@ -59,8 +56,6 @@ export async function remove(context: Context, name: string): Promise<void> {
     const isAsked = context.terminal.isInteractive && !context.options.isForced;
     if (isAsked && !(await isAgreed(context, cib, stopped, ids))) return;
     const rest = new Draft(cib.configuration);
-    // The warning has covered these, so they need no remark.
-    rest.remove(dependentsOf(cib.configuration, name).map(({ order }) => order));
     removeService(rest, ids);
     const configuration = rest.finish();
     if (configuration.resources.length > 0) await warnOfRiskyChange(context, cib, { ...cib, configuration });

@@ -239,6 +239,7 @@ function validated(request: ServiceRequest): ServiceRequest {
     ['command', has('command'), ['user', 'directory', 'environmentFile', 'isForking']],
     ['compose', has('compose'), ['engine']],
     ['ip', settings.addresses.length > 0, ['nic']],
+    ['check', settings.check !== undefined, ['checkTimeout']],
   ] as const;
   for (const [required, isMet, dependents] of requirements)
     for (const setting of dependents)
