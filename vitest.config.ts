@@ -102,6 +102,8 @@ const beyondCi = [
   'test/netns/{replicated-settings,shell,sites,starvation,state-disk,stuck-agents,takeover-keepalived}.test.ts',
   'test/simulation/{alerts,bundles,careless-operator,corosync,grace,guest-nodes,hints,locks}.test.ts',
   'test/simulation/{metamorphic,mutants,remote-nodes,stored-inputs,witness}.test.ts',
+  'test/netns/upgrade-local-data.test.ts',
+  'test/simulation/local-data.test.ts',
   'test/terminal/**',
   'test/transcripts/{agent-state,parity}.test.ts',
   'test/transcripts/options/effects.test.ts',

@@ -15,6 +15,7 @@ export type { MakeNode, SimNode } from './world/daemons/daemon-run.ts';
 export { quorumChangePlan } from './plan/quorum-changes.ts';
 export { databaseSetupPlan } from './plan/database-setups.ts';
 export { serviceChangePlan } from './plan/service-changes.ts';
+export { localDataPlan } from './plan/local-data.ts';
 export { deployPlan } from './plan/deploys.ts';
 export { rollingRestartPlan } from './plan/rolling-restarts.ts';
 export { hotStandbyPlan, hotStandbyResources, sicknesses } from './plan/hot-standby.ts';

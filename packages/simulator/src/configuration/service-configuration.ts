@@ -8,6 +8,7 @@ import type { ServiceRequest } from '@systole/services/definition/request';
 import { noSettings, type Settings } from '@systole/services/definition/settings';
 import type { ClusterSettings, ResourceSettings, ServiceSettings } from '../plan/settings.ts';
 import { volumeIds } from '../plan/volumes.ts';
+import { machineName } from '../world/machines/machine-names.ts';
 import { servicePort } from '../world/network/service-ports.ts';
 import { releaseVariable, unitOf } from '../world/services/definitions.ts';
 
@@ -36,6 +37,7 @@ export function additionRequest(
     isStateless: kind === 'clone',
     needs: service?.needs ?? [],
     startTimeoutMs: (warmUpMs ?? 0) + START_TIMEOUT_MS,
+    ...(service?.dataNode !== undefined && { hasLocalData: true, dataNode: machineName(service.dataNode) }),
     ...(name === volumeIds.name && defined({ fastFailoverMs })),
     ...defined({ check: warmUpMs === undefined ? undefined : `http://localhost:${servicePort}/warm-up/${warmUpMs}` }),
   };

@@ -59,6 +59,7 @@ import { restartsRoll } from './resources/s85-rolling-restarts.ts';
 import { volumeLaws } from './resources/s88-volumes.ts';
 import { clientProbeLaws } from './resources/s95-client-probes.ts';
 import { outageBudgets } from './resources/s97-outage-budget.ts';
+import { staysWithItsData } from './resources/s110-local-data.ts';
 import { needsAreMet } from './resources/s98-needs.ts';
 import type { Law } from './shared/law.ts';
 import { whileAdded } from './shared/service-procedures.ts';
@@ -95,6 +96,7 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   ...clientProbeLaws(settings),
   ...outageBudgets(settings),
   ...needsAreMet(settings),
+  ...staysWithItsData(settings),
   quorumSurvivesChanges(),
   joinKeepsQuorum(),
   oldMachinesStayOut(),

@@ -9,9 +9,19 @@ interface ServiceOptions extends ServiceSettings, Pick<ResourceSettings, 'ip' | 
 const common = { stickiness: 100, migrationThreshold: 0 };
 
 /** A service that runs on one node at a time. */
-export function exclusiveService(id: string, { program, needs, isAbsent, ...rest }: ServiceOptions): ResourceSettings {
+export function exclusiveService(
+  id: string,
+  { program, needs, isAbsent, dataNode, ...rest }: ServiceOptions,
+): ResourceSettings {
   const members = [...(rest.ip === undefined ? [] : [`${id}-ip`]), `${id}-server`];
-  return { ...common, ...rest, id, kind: 'group', members, service: { program, ...defined({ needs, isAbsent }) } };
+  return {
+    ...common,
+    ...rest,
+    id,
+    kind: 'group',
+    members,
+    service: { program, ...defined({ needs, isAbsent, dataNode }) },
+  };
 }
 
 /** `--stateless`: a hot standby clone and its address. */

@@ -6,6 +6,8 @@ export const tieKinds = ['startsAfter', 'prefersAfter', 'prefersBefore', 'avoids
 export interface ServiceSettings {
   readonly program: 'unit' | 'command';
   readonly needs?: readonly string[];
+  /** `--local-data`: the number of the node whose disk has the data. */
+  readonly dataNode?: number;
   /** The service does not exist until a command adds it. */
   readonly isAbsent?: boolean;
 }
