@@ -47,7 +47,10 @@ describe('the search finds the fault', { timeout: 1_800_000 }, () => {
   });
 
   test('if a learner can veto the members that have quorum without it', () => {
-    const broken = deciding(rooms, (input) => rooms.policy.decide({ ...input, hidesLearners: false }));
+    const broken = deciding(rooms, (input) => {
+      const { learners: _hidden, ...decision } = rooms.policy.decide(input);
+      return decision;
+    });
     expect(search(broken, { nodes: 4, depth: 3, mishaps: 1 }).violation).toContain('a join cost quorum');
   });
 

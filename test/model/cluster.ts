@@ -317,7 +317,7 @@ export class Cluster {
     const reports = members.map((node) => ({ node, memory: this.#node(node).memory }));
     const view = { tag: { number }, members: reports };
     return reports.map(({ node: self, memory }) =>
-      this.#rules.policy.decide({ view, self, reports, memory, deviceGranted, hidesLearners: true }),
+      this.#rules.policy.decide({ view, self, reports, memory, deviceGranted }),
     );
   }
 

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { ManagementBoards } from '../lab/management-boards.ts';
-import { buildReleased, withoutRelease } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster, type TestCluster } from './cluster.ts';
@@ -149,26 +148,4 @@ describe('the unmodified fence_ipmilan', skipIf(reason), () => {
       },
     ),
   );
-
-  test('reboots in one step while a member runs 0.3.0, and in two afterwards', skipIf(tooSlow), async ({ skip }) => {
-    const noRelease = await withoutRelease();
-    skip(noRelease !== undefined, noRelease);
-    const { programs } = await buildReleased('fc944fb6');
-    await withBoards(onePerNode('power_wait=0'), async ({ lab }) => {
-      const events = (): readonly unknown[] => lab.log.map(({ event }) => event);
-      await lab.systole('n2', '--wait', 'cluster', 'stop');
-      await lab.powerOff('n2');
-      lab.usePrograms('n2', programs);
-      await lab.boot('n2');
-      await lab.settled(nodes);
-      await lab.systole('n1', 'node', 'fence', 'n3');
-      await lab.settled(nodes, 120_000);
-      expect(events()).not.toContain('fencing.poweredOn');
-
-      await lab.systole('n1', '--wait', 'node', 'power', 'off', 'n2');
-      await lab.systole('n1', 'node', 'fence', 'n3');
-      await lab.until('n3 is powered on again', () => events().includes('fencing.poweredOn'), 30_000);
-      expect(events()).not.toContain('input.rejected');
-    });
-  });
 });

@@ -31,8 +31,6 @@ async function inPlace(trio: VolumeTrio): Promise<void> {
     await trio.cluster.sh(node, `apt-get -y install /root/systole.deb\n${restartInPlace(node)}`);
     await trio.untilRedundant();
   }
-  await trio.systole('--wait resource param wiki-volume delete secret');
-  await trio.untilRedundant();
   expect(await servers()).toEqual(before);
   expect((await resynchronized(trio)).filter((size) => size > 0)).toEqual([]);
 }

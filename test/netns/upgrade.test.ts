@@ -5,16 +5,16 @@
 import { copyFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import process from 'node:process';
+import { previousRelease } from '@systole/crm';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { openInstalledMachines } from '../lab/installed-machines.ts';
 import { longestOutage } from '../lab/outage.ts';
 import { labPrograms } from '../lab/programs.ts';
-import { RemoteMachine } from '../lab/remote-machine.ts';
 import { addArbiter } from '../lab/server-setup.ts';
-import { buildDebianPackage, buildReleased, type Release, withoutRelease } from '../support/build.ts';
+import { beforeReleased, buildDebianPackage, buildReleased, type Release, withoutRelease } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { tooSlow } from '../support/tier.ts';
-import { address, notHere, openCluster, startProbe, web } from './cluster.ts';
+import { address, notHere, openCluster, startProbe, type TestCluster, web } from './cluster.ts';
 import { blocksIn } from './manual-steps.ts';
 
 const reason = notHere ?? (await withoutRelease());
@@ -29,13 +29,6 @@ primitive www systemd:nginx op monitor interval=10s
 group web address www
 location web-prefers-n1 web 50: n1
 property fencing-watchdog-timeout=15s
-`;
-
-const withoutRemoteFencing = `
-primitive power stonith:fence_netns params socket=POWER pcmk_host_list="n1 n2 n3"
-primitive app ocf:systole:dummy
-location app-on-n1 app 50: n1
-property fencing-enabled=true
 `;
 
 describe('a rolling upgrade', skipIf(reason), () => {
@@ -174,76 +167,83 @@ describe('a rolling upgrade', skipIf(reason), () => {
     process.stdout.write(`longest time without an answer: ${longestOutage(answers, 0)?.durationMs ?? 0} ms\n`);
     expect(cluster.watch.overlaps()).toEqual([]);
   }, 300_000);
+});
 
-  test(
-    'from 0.3.0, in maintenance mode, restarts no service and keeps every acknowledged change',
-    { ...skipIf(tooSlow), timeout: 600_000 },
-    async () => {
-      const { programs } = await buildReleased('fc944fb6');
-      await using cluster = await openCluster(web, { programs });
-      const { lab } = cluster;
-      const host = await cluster.runsOn('www');
-      const answers = await cluster.probe();
-      const acknowledged: string[] = [];
+describe('a release older than the latest one', { ...skipIf(reason, tooSlow), timeout: 400_000 }, () => {
+  const settings = { timing: { profile: 'wan' } };
+  let older: string;
+  beforeAll(async () => {
+    older = (await buildReleased(beforeReleased)).programs;
+  }, 300_000);
 
-      for (const node of nodes) {
-        lab.usePrograms(node, labPrograms());
-        await lab.systole(node, '--wait', 'node', 'maintenance', node);
-        const { ended } = lab.daemon(node);
-        await lab.signalDaemon(node, 'TERM');
-        expect((await ended).code).toBe(0);
-        lab.restartDaemon(node);
-        await lab.settled(nodes, 90_000);
-        await lab.systole(node, '--wait', 'node', 'ready', node);
-        for (const asked of nodes) {
-          const name = `x-on-${asked}-after-${node}`;
-          await lab.systole(asked, 'configure', 'property', `${name}=1`);
-          acknowledged.push(name);
-        }
-      }
+  async function restartWith({ lab }: TestCluster, node: string, programs: string): Promise<void> {
+    const { ended } = lab.daemon(node);
+    await lab.signalDaemon(node, 'TERM');
+    await ended;
+    lab.usePrograms(node, programs);
+    lab.restartDaemon(node);
+  }
 
-      expect(await cluster.runsOn('www')).toBe(host);
-      expect(answers.filter(({ isRefused }) => isRefused === true)).toEqual([]);
-      for (const node of nodes) {
-        const shown = await lab.systole(node, 'configure', 'show');
-        expect(acknowledged.filter((name) => !shown.includes(name))).toEqual([]);
-      }
-      expect(lab.log.filter(({ event }) => event === 'fencing.requested' || event === 'input.rejected')).toEqual([]);
+  const refusal = ({ lab }: TestCluster, node: string): Promise<string> =>
+    lab.until(
+      `${node} refuses`,
+      () => lab.log.find((one) => one.node === node && one.event === 'node.outdated')?.msg,
+      90_000,
+    );
 
-      // The state that 0.3.0 wrote, including its fence device, still supports a failover.
-      await lab.powerOff(host);
-      const survivor = nodes.find((node) => node !== host);
-      expect(await cluster.runsOn('www', survivor, host)).not.toBe(host);
-      expect(cluster.watch.overlaps()).toEqual([]);
-    },
-  );
+  async function expectUndisturbed(cluster: TestCluster, members: readonly string[], pid: string): Promise<void> {
+    const { lab } = cluster;
+    await lab.settled(members);
+    await lab.systole('n1', '--wait', 'configure', 'property', 'x-afterwards=1');
+    expect(await serverPid(cluster)).toBe(pid);
+    expect(lab.log.filter(({ event }) => event === 'fencing.requested')).toEqual([]);
+  }
 
-  test(
-    'does not restart the services of a dead remote node that was deleted under 0.4.0',
-    { ...skipIf(tooSlow), timeout: 300_000 },
-    async () => {
-      const { programs } = await buildReleased('e982bc9e');
-      await using cluster = await openCluster(withoutRemoteFencing, { programs });
-      const { lab } = cluster;
-      await RemoteMachine.add(lab, 'r1', programs);
-      await lab.systole('n1', 'remote', 'add', 'r1', lab.address('r1'));
-      await lab.systole('n1', 'configure', 'location', 'app-on-r1', 'app', '100:', 'r1');
-      expect(await cluster.runsOn('app', 'n1', 'n1')).toBe('r1');
-      await lab.powerOff('r1');
-      await lab.until('r1 is lost', () => lab.log.some(({ event }) => event === 'fencing.requested'), 90_000, 100);
-      await lab.systole('n1', '--force', 'configure', 'delete', 'r1');
+  const serverPid = ({ lab }: TestCluster): Promise<string> => lab.machine('n1').run('ss', '-Hltnp', 'sport = :8080');
 
-      for (const node of nodes) {
-        const { ended } = lab.daemon(node);
-        await lab.signalDaemon(node, 'TERM');
-        await ended;
-        lab.usePrograms(node, labPrograms());
-        lab.restartDaemon(node);
-        await lab.settled(nodes, 90_000);
-      }
+  test('keeps running when a node of this release tries to join it', async () => {
+    await using cluster = await openCluster(web, { programs: older, settings });
+    expect(await cluster.runsOn('www')).toBe('n1');
+    const pid = await serverPid(cluster);
+    await restartWith(cluster, 'n3', labPrograms());
+    expect(await refusal(cluster, 'n3')).toContain(`install ${previousRelease.version} on all nodes first`);
+    await cluster.lab.daemon('n3').ended;
+    await expectUndisturbed(cluster, ['n1', 'n2'], pid);
 
-      expect(await cluster.runsOn('app', 'n1', 'r1')).toBe('n1');
-      expect(await lab.systole('n1', 'status', 'full')).not.toMatch(/r1.*unclean/iu);
-    },
-  );
+    cluster.lab.usePrograms('n3', (await buildReleased()).programs);
+    cluster.lab.restartDaemon('n3');
+    await expectUndisturbed(cluster, nodes, pid);
+  });
+
+  test('is excluded by a cluster of this release, and joins after its upgrade', async () => {
+    await using cluster = await openCluster(web, { settings });
+    expect(await cluster.runsOn('www')).toBe('n1');
+    const pid = await serverPid(cluster);
+    await restartWith(cluster, 'n3', older);
+    expect(await refusal(cluster, 'n1')).toContain('install this release on n3');
+    await expectUndisturbed(cluster, ['n1', 'n2'], pid);
+    expect(await cluster.lab.systole('n1', 'status')).toContain('its release is too old');
+    expect(cluster.lab.log.filter(({ node, event }) => node === 'n1' && event === 'node.outdated')).toHaveLength(1);
+
+    await restartWith(cluster, 'n3', labPrograms());
+    await expectUndisturbed(cluster, nodes, pid);
+  });
+
+  test('cannot fence the other node of a pair, which runs this release', async () => {
+    const pair = ['n1', 'n2'];
+    await using cluster = await openCluster(web, { nodes: pair, quorum: { two_node: true }, settings });
+    expect(await cluster.runsOn('www')).toBe('n1');
+    const pid = await serverPid(cluster);
+    await restartWith(cluster, 'n2', older);
+    expect(await refusal(cluster, 'n1')).toContain('until you install this release on n2');
+    expect((await cluster.lab.trySystole('n1', ['status'])).stdout).toContain('until you install this release on n2');
+
+    const { ended } = cluster.lab.daemon('n2');
+    await cluster.lab.signalDaemon('n2', 'KILL');
+    await ended;
+    await expectUndisturbed(cluster, ['n1'], pid);
+    cluster.lab.usePrograms('n2', labPrograms());
+    cluster.lab.restartDaemon('n2');
+    await expectUndisturbed(cluster, pair, pid);
+  });
 });

@@ -101,7 +101,6 @@ const action: Whole<TransitionAction> = {
   stopTimeoutMs: 20_000,
   expectedExitCode: 0,
   role: 'Started',
-  mode: 'x',
   priority: 1,
   isImplied: true,
   releasesResources: true,
@@ -232,7 +231,6 @@ const controller = {
   },
   maintained: { type: 'maintained', nodes: { r1: true } },
   leaseExpired: { type: 'leaseExpired', node: 'n1', service: 'wiki', view: 7 },
-  newRemotes: { type: 'newRemotes', nodes: ['r1'] },
   waiting: {
     type: 'waiting',
     actions: [
@@ -480,7 +478,7 @@ interface Records {
 /** The records on disk. */
 export const records: Records = {
   cib: {
-    format: 'systole-cib/1',
+    format: 'systole-cib/3',
     term: 6,
     lineage: 7,
     replica,
@@ -522,7 +520,6 @@ export const records: Records = {
       passedTimeoutMs: 5000,
       isUnhealthy: true,
     },
-    lastActive: execute,
     arriving: { request: execute, until: 1_767_225_600_000 as Epoch },
     inFlight: { request: execute, processId: 'lrm/1', callId: 5 },
     callId: 5,

@@ -45,6 +45,9 @@ export const buildRpm = (): Promise<string> => packed('rpm');
 /** The commit of the latest release, 0.8.0. */
 const released = 'b78b0953';
 
+/** The commit of the release before that, which this one must refuse. */
+export const beforeReleased = '58dbb12c';
+
 /** Where the tests that need root keep what is slow to build and does not change. */
 export const labCache = '/var/cache/systole-lab';
 

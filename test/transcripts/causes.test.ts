@@ -37,14 +37,6 @@ test('a missing promotion score is the cause only if no node has one', async () 
   expect(await statusOf(cluster)).toContain('it is running but has no promoted instance');
 });
 
-test('a health check draws a warning while a member runs an earlier release', async () => {
-  const cluster = await clusterWith('primitive app ocf:systole:dummy meta health-check=tcp://localhost:80');
-  expect(await statusOf(cluster)).not.toContain('may be skipped');
-  vi.spyOn(cluster.nodes.node('n1').controller, 'runsHealthChecks', 'get').mockReturnValue(false);
-  await cluster.shell('node standby n3');
-  expect(await statusOf(cluster)).toContain('the health-check of app may be skipped');
-});
-
 test('a retry neither counts as a recovery nor restarts the duration of the outage', async () => {
   const cluster = await clusterWith('primitive app ocf:systole:dummy op monitor interval=1s meta self-healing=true');
   let starts = 0;

@@ -20,6 +20,7 @@ async function restore(cluster: OperatedCluster, script: string, { flags = '', o
     cluster: origin === '' ? status.cluster : origin,
     node: 'n1',
     nodes: ['n1'],
+    directories: [],
     createdAt: '2026-01-01T00:00:00.000Z',
     cibVersion: '0.3.0',
     configuration: exportCib({ ...emptyCib, configuration: configured(`property fencing-enabled=false\n${script}`) }),

@@ -1,5 +1,6 @@
 /** `configure undo` reverts all commits of a procedure as one change. */
-import { diff, withProcedure } from '@systole/cib';
+import { defined } from '@systole/kernel';
+import { diff, type Origin, withProcedure } from '@systole/cib';
 import { newProcedure } from '@systole/procedures/driven-record';
 import { expect, test } from 'vitest';
 import { OperatedCluster } from './operated-cluster.ts';
@@ -7,7 +8,14 @@ import { OperatedCluster } from './operated-cluster.ts';
 const command = 'service set web --env PORT=***';
 
 /** Commits a new rack for n1, as a step of the run `runId` if there is one. */
-function commit(cluster: OperatedCluster, rack: string, text: string, runId?: string, user = 'root'): void {
+function commit(
+  cluster: OperatedCluster,
+  rack: string,
+  text: string,
+  runId?: string,
+  user = 'root',
+  origin?: Origin,
+): void {
   const { cib } = cluster.nodes.node('n1');
   const attributes = [{ id: 'n1-attributes', pairs: [{ id: 'n1-rack', name: 'rack', value: rack }] }];
   const nodes = cib.configuration.nodes.map((node) => (node.name === 'n1' ? { ...node, attributes } : node));
@@ -17,7 +25,10 @@ function commit(cluster: OperatedCluster, rack: string, text: string, runId?: st
     runId === undefined
       ? edited
       : withProcedure(edited, newProcedure(claim, { runId, user, holder: 'n1' }, cluster.nodes.wall()));
-  expect(cluster.nodes.ask('n1', { type: 'change', change: diff(cib, after), user, command: text }).ok).toBe(true);
+  expect(
+    cluster.nodes.ask('n1', { type: 'change', change: diff(cib, after), user, command: text, ...defined({ origin }) })
+      .ok,
+  ).toBe(true);
 }
 
 function release(cluster: OperatedCluster): void {
@@ -49,8 +60,14 @@ test('each undo reverts one run, even if two runs have the same command line', a
 
 test('a command that executes its own steps is also reverted as a whole', async () => {
   const cluster = prepared();
-  commit(cluster, 'stopped', 'service remove web: stopping web');
-  commit(cluster, 'deleted', 'service remove web: deleting web');
+  const origin = {
+    type: 'service',
+    verb: 'remove',
+    service: 'web',
+    run: { runId: 'a', command: 'service remove web' },
+  } as const;
+  commit(cluster, 'stopped', 'service remove web: stopping web', undefined, 'root', origin);
+  commit(cluster, 'deleted', 'service remove web: deleting web', undefined, 'root', origin);
   expect(await cluster.shell('configure undo')).toBeUndefined();
   expect(cluster.configuration).toContain('rack=original');
 });

@@ -32,7 +32,6 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'cib.older': 'The newest available configuration is older than one that this node has lost. Changes may be missing.',
   'cib.rolledBack': 'An unacknowledged change was rolled back after a membership change.',
   'cib.takenOver': 'This node received the CIB from another member.',
-  'cib.tooLarge': 'The CIB is too large to send to a joining node.',
   'cluster.settled': 'The cluster has become idle. Logged at level `debug` if there was nothing to do.',
   'console.certificate': 'The configured TLS certificate is about to expire, or cannot be used.',
   'console.failed': 'The web console or the monitoring port has a problem.',
@@ -103,6 +102,8 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'node.broken': 'An internal invariant was violated, and the daemon is stopping. This is a bug.',
   'node.fenced': 'A node was fenced, or was declared down after the watchdog fencing timeout.',
   'node.joined': 'A node joined the cluster.',
+  'node.outdated':
+    'A member runs a release that is older than the previous one. The message names the release to install.',
   'node.leaving': 'This node began a graceful shutdown.',
   'node.left': 'A node shut down gracefully.',
   'node.leftBehind':

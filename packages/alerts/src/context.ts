@@ -35,8 +35,6 @@ export interface AlertsOptions {
   readonly hasQuorum: () => boolean;
   /** Whether this node is leaving the cluster. */
   readonly isLeaving: () => boolean;
-  /** Whether every member runs a release that broadcasts which notifications it has delivered. */
-  readonly isShared: () => boolean;
 }
 
 /** The result of this node's last delivery to a recipient. */

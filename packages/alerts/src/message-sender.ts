@@ -127,11 +127,9 @@ export class MessageSender {
 
   happened(event: NotifiableEvent): void {
     if (!isForBuiltInSenders(event)) return;
-    const { cib, timeZone, isShared } = this.#context.options;
+    const { cib, timeZone } = this.#context.options;
     const isDeparture = event.kind === 'node' && event.state !== 'member';
     const seenBy = isDeparture ? this.#companions : this.#members;
-    // Members on an earlier release do not confirm deliveries, so only the first member queues the event.
-    if (!isShared() && seenBy[0] !== this.#self) return;
     for (const recipient of recipientsOf(cib().configuration, event, { at: event.at, timeZone })) {
       if (!isBuiltIn(recipient)) continue;
       const key = keyOf(recipient);

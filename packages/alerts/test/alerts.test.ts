@@ -78,7 +78,6 @@ class AlertTest {
       isDc: () => this.isDc,
       hasQuorum: () => true,
       isLeaving: () => false,
-      isShared: () => true,
     });
   }
 

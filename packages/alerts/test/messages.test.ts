@@ -130,7 +130,6 @@ class Members {
       isDc: () => false,
       hasQuorum: () => this.hasQuorum,
       isLeaving: () => this.leaving.has(name),
-      isShared: () => this.isShared,
     });
     return { name, incarnation, alerts, timerAt: Infinity };
   }

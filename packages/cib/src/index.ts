@@ -20,9 +20,7 @@ export {
 } from './changes/change.ts';
 export { changedElements } from './changes/changed-elements.ts';
 export { cibDigest, md5 } from './changes/digest.ts';
-export { operatorSuffix, originOf } from './changes/legacy-origin.ts';
-export { mayWriteAgentState, type Origin, type ProcedureRun, type ServiceOrigin } from './changes/origin.ts';
-export { legacyReasonCode } from './model/legacy-codes.ts';
+export { originOf, mayWriteAgentState, type Origin, type ProcedureRun, type ServiceOrigin } from './changes/origin.ts';
 export { reasonCodeName, reasonCodeOf, reasonCodes } from './model/reason-code.ts';
 export { digestOf, digestOfPairs, digestWithout, operationDigest } from './changes/parameter-digest.ts';
 export {

@@ -18,16 +18,14 @@ test.for([
   ['outdated, and cannot connect, because of an error on n2: no address', 'peer-error', 'all'],
   ['cannot connect to n2: no address', 'local-error', 'all'],
   ['cannot be promoted: mount is missing', 'not-promotable', 'all'],
-] as const)('"%s" from release 0.7.0 means the same as %s', ([cause, code, contents]) => {
-  for (const report of [`broken: ${cause}`, `broken: any text [code=${code}]`]) {
-    const replication = parseReplication(report) ?? {};
-    expect([hasVolumeCode(replication, code), copyContents(replication)]).toEqual([true, contents]);
-  }
+] as const)('"%s" has the code %s', ([cause, code, contents]) => {
+  const replication = parseReplication(`broken: ${cause} [code=${code}]`) ?? {};
+  expect([hasVolumeCode(replication, code), copyContents(replication)]).toEqual([true, contents]);
 });
 
-test('the text counts only if there is no code', () => {
+test('the text has no meaning', () => {
   expect(copyContents(parseReplication('broken: the disk has failed [code=disconnected]'))).toBe('all');
   const record = { exitReason: 'the health check could not run' } as OperationRecord;
-  expect(reasonCodeOf(record)).toBe('check-failing');
+  expect(reasonCodeOf(record)).toBeUndefined();
   expect(reasonCodeOf({ ...record, other: { 'systole-reason': 'own' } })).toBe('own');
 });

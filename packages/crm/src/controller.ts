@@ -26,32 +26,6 @@ import {
 } from '@systole/kernel';
 import type { CrmEffect, CrmInput, CrmOptions, LastCommit, ViewMember } from './contract/contract.ts';
 import type { CrmContext, QuorumState } from './contract/crm-context.ts';
-import {
-  alertsUnreachable,
-  changesQuorumOnline,
-  checksFenceDevices,
-  checksStandbys,
-  derivesVolumeSecrets,
-  holdsAddresses,
-  knowsBundles,
-  knowsLeases,
-  knowsStatelessChecks,
-  knowsStatelessOnly,
-  reloadsServices,
-  reportsDirectors,
-  reportsOutages,
-  rollsStandbys,
-  runsHealthChecks,
-  runsTasks,
-  sendsFailureOutput,
-  sendsResultView,
-  sharesAlerts,
-  sharesFencingRecords,
-  supportsFencingGrace,
-  testsProbes,
-  testsRestarts,
-  tracksLinks,
-} from './contract/feature-set.ts';
 import type { ControllerMessage, Join, WaitingActions } from './contract/messages.ts';
 import type { Rank } from './contract/rank.ts';
 import { memberDeparted, report } from './contract/reports.ts';
@@ -134,7 +108,6 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       isSuperseded: () => this.#quorum.isSuperseded,
       ignoresQuorum: () => this.ignoresQuorum,
       isQuorumEnding: () => this.quorumEnding !== undefined,
-      knowsStatelessChecks: () => this.#agreement.commonFeatureSet >= knowsStatelessChecks,
       quorumReason: () => this.#quorum.reason,
       isQuorumHeldNow: () => this.#quorum.isHeldNow,
       isAgreed: () => this.#agreement.isReached,
@@ -147,20 +120,14 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     this.#grace = new FencingGrace({
       options,
       context: this.#context,
-      isSupported: () => this.#agreement.commonFeatureSet >= supportsFencingGrace,
       isDc: () => this.#loop.dcName === options.self,
     });
     this.#migrations = new UnfencedMigrations(options, this.#context);
     this.#dc = new DcTransitions(options, this.#context, this.#grace, this.#migrations);
     this.#tickets = new TicketExpiry(this.#context, options.wallClock);
     this.#leases = new LeaseExpiry(this.#context);
-    this.#outages = new OutageWatch(
-      options,
-      this.#context,
-      () => this.#loop.dcName === options.self && this.#agreement.commonFeatureSet >= reportsOutages,
-    );
-    const commonFeatureSet = (): number => this.#agreement.commonFeatureSet;
-    this.#requests = new ClientRequests(options, this.#context, commonFeatureSet);
+    this.#outages = new OutageWatch(options, this.#context, () => this.#loop.dcName === options.self);
+    this.#requests = new ClientRequests(options, this.#context);
     this.#readiness = new PlanningReadiness(options);
     this.#localState = new LocalNodeState(options.self, options.incarnation, options.watchdogMs);
     if (options.isCopiedMachine === true) this.#localState.keepAttributes({ [copiedMachineAttribute]: 'true' });
@@ -199,12 +166,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       quorum: this.#quorum,
       localState: this.#localState,
       gracefulLeave: this.#gracefulLeave,
-      commonFeatureSet,
       undeliverable: (operationId) => this.#dc.actionEnded(operationId, false, undefined),
     });
     this.#remotes = new RemoteConnections(this.#context, {
       options,
-      commonFeatureSet,
       disconnected: (node) => this.#dc.nodeGone(node),
     });
     this.#applier = new MessageApplier(this.#context, {
@@ -262,14 +227,15 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   }
 
   get state(): ControllerState {
-    const { view, loss } = this.#agreement;
+    const { view, loss, outdated } = this.#agreement;
+    const obstacle = loss ?? (outdated?.response === 'wait' ? outdated.text : undefined);
     const isHeld = this.#quorum.state === 'held';
     return {
       state: this.#loop.state,
       dc: this.#loop.dcName,
       // Votes alone are of no use without a CIB.
-      quorum: isHeld && loss !== undefined ? 'uncertain' : this.#quorum.state,
-      quorumReason: (isHeld ? loss : undefined) ?? this.#quorum.reason,
+      quorum: isHeld && obstacle !== undefined ? 'uncertain' : this.#quorum.state,
+      quorumReason: (isHeld ? obstacle : undefined) ?? this.#quorum.reason,
       loss,
       viewNumber: view?.number,
       members: view?.members ?? [],
@@ -300,8 +266,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     const { haveQuorum } = this.#options;
     const { view, isReached } = this.#agreement;
     if (haveQuorum === undefined || view === undefined || !isReached || this.#quorum.state !== 'held') return undefined;
-    const ending = quorumEnding(this.cib, { members: view.members.map(({ name }) => name), haveQuorum });
-    return ending !== undefined && this.#agreement.commonFeatureSet >= knowsStatelessOnly ? ending : undefined;
+    return quorumEnding(this.cib, { members: view.members.map(({ name }) => name), haveQuorum });
   }
 
   /** Whether every member has the behavior that a gate of `feature-set.ts` names. */
@@ -309,89 +274,14 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     return this.#agreement.commonFeatureSet >= gate;
   }
 
-  /** Whether all members support sharing which alerts were delivered. */
-  get sharesAlerts(): boolean {
-    return this.supports(sharesAlerts);
-  }
-
-  get sharesFencingRecords(): boolean {
-    return this.#agreement.commonFeatureSet >= sharesFencingRecords;
-  }
-
   /** Whether this node may act without quorum, because of `no-quorum-policy=ignore`. */
   get ignoresQuorum(): boolean {
     return this.#quorum.policy(this.cib) === 'ignore';
   }
 
-  /** Whether all members can add a node and change the quorum settings while they run. */
-  get changesQuorumOnline(): boolean {
-    return this.#agreement.commonFeatureSet >= changesQuorumOnline;
-  }
-
-  /** Whether all members can run a primitive inside a bundle. */
-  get knowsBundles(): boolean {
-    return this.#agreement.commonFeatureSet >= knowsBundles;
-  }
-
   /** Whether the view is agreed, and its CIB lists this run of the daemon as a member. */
   get hasJoined(): boolean {
     return this.#agreement.isReached && this.#localState.isMember(this.cib);
-  }
-
-  get knowsLeases(): boolean {
-    return this.#agreement.commonFeatureSet >= knowsLeases;
-  }
-
-  get tracksLinks(): boolean {
-    return this.#agreement.commonFeatureSet >= tracksLinks;
-  }
-
-  get holdsAddresses(): boolean {
-    return this.#agreement.commonFeatureSet >= holdsAddresses;
-  }
-
-  get testsProbes(): boolean {
-    return this.#agreement.commonFeatureSet >= testsProbes;
-  }
-
-  get checksFenceDevices(): boolean {
-    return this.#agreement.commonFeatureSet >= checksFenceDevices;
-  }
-
-  get checksStandbys(): boolean {
-    return this.#agreement.commonFeatureSet >= checksStandbys;
-  }
-
-  get runsHealthChecks(): boolean {
-    return this.#agreement.commonFeatureSet >= runsHealthChecks;
-  }
-
-  get reloadsServices(): boolean {
-    return this.#agreement.commonFeatureSet >= reloadsServices;
-  }
-
-  get runsTasks(): boolean {
-    return this.#agreement.commonFeatureSet >= runsTasks;
-  }
-
-  get derivesVolumeSecrets(): boolean {
-    return this.#agreement.commonFeatureSet >= derivesVolumeSecrets;
-  }
-
-  get alertsUnreachable(): boolean {
-    return this.#agreement.commonFeatureSet >= alertsUnreachable;
-  }
-
-  get testsRestarts(): boolean {
-    return this.#agreement.commonFeatureSet >= testsRestarts;
-  }
-
-  get rollsStandbys(): boolean {
-    return this.#agreement.commonFeatureSet >= rollsStandbys;
-  }
-
-  get reportsDirectors(): boolean {
-    return this.#agreement.commonFeatureSet >= reportsDirectors;
   }
 
   get queueUsage(): readonly QueueUsage[] {
@@ -453,16 +343,9 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
         this.#loop.scheduled(input);
         break;
       case 'operationEnded': {
-        const { type: _type, output, ...result } = input;
-        const hasOutput = output !== undefined && this.#agreement.commonFeatureSet >= sendsFailureOutput;
-        const hasView = this.#grace.periods.length > 0 && this.#agreement.commonFeatureSet >= sendsResultView;
-        const view = hasView ? this.#agreement.view?.number : undefined;
-        this.#post({
-          type: 'result',
-          ...result,
-          ...(hasOutput ? { output } : {}),
-          ...(view === undefined ? {} : { view }),
-        });
+        const { type: _type, ...result } = input;
+        const view = this.#grace.periods.length > 0 ? this.#agreement.view?.number : undefined;
+        this.#post({ type: 'result', ...result, ...(view === undefined ? {} : { view }) });
         break;
       }
       case 'operationCancelled':
@@ -490,7 +373,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
         }
         break;
       case 'alerted':
-        if (this.sharesAlerts) this.#post(input);
+        this.#post(input);
         break;
       case 'remoteTold':
         this.#post({ ...input, type: 'relayed' });
@@ -529,7 +412,6 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
         !this.#messageQueue.hasUndeliveredCommand,
       cib: this.cib,
     });
-    const previousFeatures = this.#agreement.commonFeatureSet;
     this.#agreement.viewInstalled(input);
     this.#applier.viewInstalled(input.number);
     this.#quorum.viewInstalled();
@@ -539,7 +421,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     for (const member of departed)
       this.#context.emit(memberDeparted(member, clusterOption(this.cib.configuration, 'fencing-enabled')));
     const before = this.cib;
-    this.#applier.applyDepartures(departed, previousFeatures);
+    this.#applier.applyDepartures(departed);
     const after = this.cib;
     for (const event of departureEvents(input.number, departed, before, after))
       this.#context.emit({ type: 'alert', event });
@@ -565,6 +447,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
         this.#context.emit({ type: 'memberJoined', node, incarnation, isConflictFree: true });
     }
     if (dc !== this.#options.self) this.#dc.stepDown();
+    const outdated = this.#agreement.outdated;
+    if (outdated?.response === 'leave' && !this.#gracefulLeave.isUnderWay) this.#gracefulLeave.begin(outdated.text);
     // The join must precede the queued results. It carries older history, and would otherwise overwrite a failure that
     // is never reported again.
     this.#joinIfNeeded();
@@ -573,13 +457,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     this.#gracefulLeave.ask();
     for (const waiting of this.#agreement.takeHeld()) this.#applier.apply(waiting);
     this.#requests.agreed();
-    this.#remotes.registerAfterUpgrade(dc);
     this.#loop.take({ type: 'agreed', dc });
-    // An earlier release would keep ordering starts that this node must refuse.
-    if (this.#options.isWatchdogMissing === true && this.#agreement.commonFeatureSet < knowsStatelessOnly)
-      this.#shutDown(
-        'its watchdog device is missing, and members of an earlier release cannot limit it to stateless resources',
-      );
   }
 
   /** Buffers attributes that are set before this node can join; they are sent with the join. Returns true if it did. */
@@ -634,7 +512,6 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     this.#messageQueue.quorum(state === 'held');
     if (state === 'uncertain') this.#loop.take({ type: 'unfit' });
     this.#requests.quorumChanged();
-    this.#remotes.registerAfterUpgrade(this.#loop.dcName);
     this.#loop.checkReadiness();
   }
 

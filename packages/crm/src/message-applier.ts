@@ -9,7 +9,6 @@ import { type Cib, isHarmlessTwice, type Replica } from '@systole/cib';
 import { describeOutcome, invariant, type Report, unreachable } from '@systole/kernel';
 import type { CrmInput, CrmOptions } from './contract/contract.ts';
 import type { CrmContext } from './contract/crm-context.ts';
-import { holdsRemoteNodes } from './contract/feature-set.ts';
 import {
   type Attributes,
   authorOf,
@@ -117,8 +116,8 @@ export class MessageApplier {
   }
 
   /** Records departed members in the CIB. Every survivor makes the same update, so no message is needed. */
-  applyDepartures(departed: Parameters<typeof applyDepartures>[1], previousFeatures: number): void {
-    const applied = applyDepartures(this.#cib, departed, this.#deps.agreement.commonFeatureSet, previousFeatures);
+  applyDepartures(departed: Parameters<typeof applyDepartures>[1]): void {
+    const applied = applyDepartures(this.#cib, departed);
     this.#replace(applied.cib);
     this.#forget(applied);
   }
@@ -185,7 +184,7 @@ export class MessageApplier {
     }
     if (message.type === 'result' && message.view === position.view)
       this.#deps.grace.operationEnding({ node: from, resource: message.resource });
-    const applied = applyMessage(before, from, message, this.#deps.agreement.commonFeatureSet, position);
+    const applied = applyMessage(before, from, message, position);
     const after = applied.ok ? applied.value.cib : before;
     this.#replace(after);
     if (message.type === 'attributes') {
@@ -199,8 +198,7 @@ export class MessageApplier {
     if (applied.ok) this.#forget(applied.value);
     if (messageId !== undefined) this.#deps.requests.delivered(messageId, { isTransitional });
     this.#deps.remotes.cibChanged(before, after);
-    for (const event of alertEvents(messages, before, after, this.#deps.agreement.commonFeatureSet))
-      this.#context.emit({ type: 'alert', event });
+    for (const event of alertEvents(messages, before, after)) this.#context.emit({ type: 'alert', event });
     for (const one of messages) this.#follow(one, after !== before);
     if (message.type === 'relayed' && from === this.#deps.options.self && message.number !== undefined)
       this.#context.emit({ type: 'acknowledge', node: message.node, number: message.number });
@@ -232,8 +230,7 @@ export class MessageApplier {
     if (!accepted.ok || message.user === clusterAuthor) this.#deps.readiness.registrationEnded();
     if (accepted.ok && message.user !== clusterAuthor) {
       const withMembers = withNewNodes(this.#cib, before);
-      const knowsRemotes = this.#deps.agreement.commonFeatureSet >= holdsRemoteNodes;
-      this.#replace(knowsRemotes ? withNewRemoteNodes(withMembers, before) : withMembers);
+      this.#replace(withNewRemoteNodes(withMembers, before));
     }
     if (
       accepted.ok &&
@@ -320,7 +317,7 @@ export class MessageApplier {
         break;
       }
       case 'attributes': {
-        if (clusterStopTime(message, this.#deps.agreement.commonFeatureSet) !== undefined) {
+        if (clusterStopTime(message) !== undefined) {
           this.#stopCluster(from);
           break;
         }
@@ -382,7 +379,6 @@ export class MessageApplier {
       case 'gaveWay':
       case 'relayed': // the messages that it contains are handled individually
       case 'maintained':
-      case 'newRemotes':
         break;
       default:
         unreachable(message);

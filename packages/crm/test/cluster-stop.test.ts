@@ -5,11 +5,10 @@ import { Bus } from './bus.ts';
 
 const names = ['alpha', 'beta', 'gamma'];
 
-/** Requests the stop on beta. `features` is the feature set of gamma. */
-function stopped(features?: number): Bus {
+/** Requests the stop on beta. */
+function stopped(): Bus {
   const bus = new Bus();
   for (const name of names) bus.add(name);
-  if (features !== undefined) bus.features.set('gamma', features);
   bus.view(names);
   bus.run();
   const request = { type: 'setAttributes', node: 'beta', values: { [clusterStopAttribute]: 'true' } } as const;
@@ -26,14 +25,4 @@ test('one message marks all members as shutting down, and the request is not sto
   expect(leaving(bus)).toEqual(names);
   for (const name of names)
     expect([...transientAttributes(nodeState(bus.cib('alpha'), name)).keys()]).toEqual(['shutdown']);
-});
-
-test('the request is refused while a member runs a release that would ignore it', () => {
-  const bus = stopped(9);
-  bus.run();
-  expect(bus.answer('beta', 'stop')).toMatchObject({
-    code: 'refused',
-    message: expect.stringContaining('older release'),
-  });
-  expect(leaving(bus)).toEqual([]);
 });

@@ -23,26 +23,6 @@ describe('a remote node', () => {
     expect(factOf(bus.cib('alpha').configuration, connectionsFact)).toBeUndefined();
   });
 
-  test('is not considered lost if it was configured before members supported remote nodes', () => {
-    const bus = new Bus();
-    for (const name of three) bus.add(name);
-    bus.features.set('gamma', 4);
-    bus.view(three);
-    const cib = bus.cib('alpha');
-    const agent = { class: 'ocf', provider: 'pacemaker', type: 'remote' };
-    const parts = { meta: [], parameters: [], operations: { list: [] }, utilization: [] };
-    const resources = [{ kind: 'primitive', id: 'r1', agent, ...parts } as const];
-    const change = diff(cib, { ...cib, configuration: { ...cib.configuration, resources } });
-    bus.give('alpha', { type: 'request', requestId: 'q1', request: { type: 'change', change, user: 'test' } });
-    bus.run();
-    expect(nodeState(bus.cib('alpha'), 'r1')).toBeUndefined();
-
-    bus.view(['alpha', 'beta'], { cause: 'left' });
-    const state = { isRemote: true, inCluster: 'false', expected: 'down', history: [] };
-    expect(nodeState(bus.cib('alpha'), 'r1')).toMatchObject(state);
-    expect(nodeState(bus.cib('beta'), 'r1')).toMatchObject(state);
-  });
-
   test('gets no operations through a member that would run them locally', () => {
     const bus = cluster();
     bus.plan = () => transition([{ ...action('r1', 'monitor'), via: 'beta' }]);
@@ -199,17 +179,17 @@ test('replicates a private attribute without replanning', () => {
 });
 
 describe('a departing member', () => {
-  test('has reported its watchdog timeout, once all members support that', () => {
+  test('has reported its watchdog timeout', () => {
     const join = { type: 'join', incarnation: 3, history: [], attributes: {}, watchdogMs: 0 } as const;
-    const told = (features: number): number | undefined => {
-      const applied = applyMessage(emptyCib, 'gamma', join, features);
+    const told = (): number | undefined => {
+      const applied = applyMessage(emptyCib, 'gamma', join);
       const lost = applied.ok
         ? applyDepartures(applied.value.cib, [{ name: 'gamma', incarnation: 3, cause: 'lost' }])
         : undefined;
       const state = lost && nodeState(lost.cib, 'gamma');
       return state && reportedWatchdogMs(state);
     };
-    expect([told(5), told(6)]).toEqual([undefined, 0]);
+    expect(told()).toBe(0);
   });
 
   test('is unclean after a crash, keeps its history and loses its transient attributes', () => {

@@ -13,14 +13,6 @@ describe('the newest CIB', () => {
     expect(newestCibHolderOf([member('a', 4, 9, 99), member('b', 5, 3)]).name).toBe('b');
   });
 
-  test.for([
-    ['is the one from the latest term, even if a contested view changed the other later', 12, 'b'],
-    ['is chosen without terms while a member does not know them', 11, 'a'],
-  ] as const)('%s', ([, featureSet, holder]) => {
-    const all = [{ ...member('a', 6, 9, 0, 12), term: 4 }, member('b', 5, 3, 0, featureSet)];
-    expect(newestCibHolderOf(all).name).toBe(holder);
-  });
-
   test('is the one with the highest version if the lineages are equal', () => {
     expect(newestCibHolderOf([member('a', 4, 9), member('b', 4, 9, 1), member('c', 4, 8, 70)]).name).toBe('b');
   });
@@ -38,18 +30,17 @@ describe('members that have lost their CIB', () => {
   });
 
   test('offer no CIB of their own if another member has a CIB', () => {
-    const all = [lost('a', 9), member('b', 4, 3), lost('c')];
+    const all = [lost('a'), member('b', 4, 3), lost('c')];
     expect(newestCibHolderOf(all).name).toBe('b');
     expect(losersOf(all)).toEqual([]);
   });
 
   test.for([
-    ['a later view', 5, 11, 'a'],
-    ['the same configuration', 4, 11, 'b'],
-    ['an earlier view', 3, 11, 'b'],
-    ['a later view, during an upgrade', 5, 10, 'b'],
-  ] as const)('compete with an older record that has %s', ([, lineage, featureSet, holder]) => {
-    const all = [{ ...lost('a', lineage), featureSet: 11 }, member('b', 4, 4, 0, featureSet)];
+    ['a later view', 5, 'a'],
+    ['the same configuration', 4, 'b'],
+    ['an earlier view', 3, 'b'],
+  ] as const)('compete with an older record that has %s', ([, lineage, holder]) => {
+    const all = [lost('a', lineage), member('b', 4, 4)];
     expect(newestCibHolderOf(all).name).toBe(holder);
   });
 

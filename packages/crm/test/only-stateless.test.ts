@@ -1,8 +1,8 @@
-import { type Cib, emptyCib, postponesActions, recoveryClass } from '@systole/cib';
+import { type Cib, emptyCib, postponesActions } from '@systole/cib';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { expect, test } from 'vitest';
 import { configured } from '../../diagnostics/test/support.ts';
-import { onlyStateless, withExclusiveChecks, withPostponement } from '../src/dc/only-stateless.ts';
+import { onlyStateless, withPostponement } from '../src/dc/only-stateless.ts';
 import { withoutActions } from '../src/dc/without-actions.ts';
 import { action, transition } from './bus.ts';
 
@@ -52,17 +52,4 @@ test('it does not stop for a prerequisite whose stop is postponed, unless it has
 test('the policy engine learns of a wait only if that can matter', () => {
   expect(withPostponement(cibWith(), 'n1').status.nodes[0]?.other).toEqual({ [postponesActions]: 'true' });
   expect(withPostponement(emptyCib, 'n1')).toBe(emptyCib);
-});
-
-test('for a member of release 0.6.0, node checks are not stateless unless they allow duplicates', () => {
-  const checks = configured(`
-primitive ready ocf:systole:check
-clone readiness ready
-primitive gateway ocf:pacemaker:ping
-primitive declared ocf:systole:check meta allow-duplicates=true
-`);
-  const classesIn = (cib: Cib) => ['ready', 'gateway', 'declared'].map((id) => recoveryClass(cib.configuration, id));
-  const cib = { ...emptyCib, configuration: checks };
-  expect(classesIn(cib)).toEqual(['stateless', 'stateless', 'stateless']);
-  expect(classesIn(withExclusiveChecks(cib))).toEqual(['exclusive', 'exclusive', 'stateless']);
 });

@@ -30,10 +30,8 @@ class Scenario {
   cib = configured();
   forgotten: Applied['forgotten'] = [];
   #calls = 0;
-  readonly #features: number | undefined;
 
-  constructor(features?: number) {
-    this.#features = features;
+  constructor() {
     for (const [index, name] of ['n1', 'n2', 'n3'].entries()) this.join(name, index + 1);
     for (const name of ['n1', 'n2', 'n3']) {
       for (const resource of ['vm', 'db', 'power']) this.ended(name, 'monitor', { exitCode: 7 }, resource);
@@ -42,7 +40,7 @@ class Scenario {
   }
 
   say(from: string, message: ControllerMessage): void {
-    const applied = applyMessage(this.cib, from, message, this.#features);
+    const applied = applyMessage(this.cib, from, message);
     if (!applied.ok) throw new Error('does not fit');
     this.cib = applied.value.cib;
     this.forgotten = applied.value.forgotten;
@@ -284,21 +282,6 @@ describe("a migration target's history", () => {
 
     expect(scenario.forgotten).toEqual([{ node: 'n2', resource: 'vm' }]);
     expect(isProbedFirst(scenario)).toBe(true);
-  });
-
-  test('does not record an arrival while a member of an older release would not', () => {
-    const scenario = new Scenario(8);
-    scenario.ordered('n1', 'migrate_to');
-    scenario.cib = applyDepartures(scenario.cib, [{ name: 'n2', incarnation: 2, cause: 'lost' }], 8).cib;
-    scenario.fenced('n1');
-    expect(scenario.knowsVmOn('n2')).toBe(false);
-  });
-
-  test('is kept while a member of an older release would keep it', () => {
-    const scenario = new Scenario(1);
-    scenario.ordered('n1', 'migrate_to');
-    scenario.fenced('n1');
-    expect(scenario.knowsVmOn('n2')).toBe(true);
   });
 });
 

@@ -47,10 +47,9 @@ describe('a failure', () => {
     expect(attributes(withResult(lenient, failed))['fail-count-web#start_0']).toBe('1');
   });
 
-  test('of a reload is not fatal, once every member knows that', () => {
+  test('of a reload is not fatal', () => {
     const failed = outcome({ operation: 'start', other: { [reloadName]: 'true' } }, false);
     expect(attributes(withResult(start, failed))['fail-count-web#start_0']).toBe('1');
-    expect(attributes(withResult(start, failed, 12))['fail-count-web#start_0']).toBe('INFINITY');
   });
 
   test('of a stop is always fatal', () => {
@@ -97,9 +96,8 @@ describe('the history', () => {
     expect(ids(withPending(start, { ...pending, operation: 'monitor' }))).toEqual([]);
   });
 
-  test.each(['stop', 'demote'])('has a pending %s only when all members record it', (operation) => {
+  test.each(['stop', 'demote'])('has a pending %s', (operation) => {
     expect(ids(withPending(start, { ...pending, operation }))).toEqual(['web_pending_0']);
-    expect(ids(withPending(start, { ...pending, operation }, false))).toEqual([]);
   });
 
   test('keeps the last result next to a pending record, until the next result replaces both', () => {

@@ -1,7 +1,6 @@
 /** A resource may have migrated to a remote node without its knowledge, and all members may have restarted since. */
 import { type Cib, emptyCib, type ResourceHistory } from '@systole/cib';
 import { expect, test } from 'vitest';
-import { reprobesOnJoin } from '../src/contract/feature-set.ts';
 import { nodeState } from '../src/status/node-state.ts';
 import { withoutNotedArrivals } from '../src/status/open-migrations.ts';
 
@@ -18,8 +17,8 @@ const withRemote = (history: readonly ResourceHistory[]): Cib => ({
 
 const reported = [probed('stopped', 7), probed('running', 0)];
 
-function believed(remembered: readonly ResourceHistory[], features = reprobesOnJoin) {
-  const { cib } = withoutNotedArrivals(withRemote(remembered), withRemote(reported), 'r1', features);
+function believed(remembered: readonly ResourceHistory[]) {
+  const { cib } = withoutNotedArrivals(withRemote(remembered), withRemote(reported), 'r1');
   return nodeState(cib, 'r1')?.history.map(({ id }) => id);
 }
 
@@ -29,8 +28,4 @@ test('a stopped resource is probed again if the cluster has lost its status', ()
 
 test('a reconnection keeps the history', () => {
   expect(believed(reported)).toEqual(['stopped', 'running']);
-});
-
-test('the history is kept while a member runs an older release', () => {
-  expect(believed([], reprobesOnJoin - 1)).toEqual(['stopped', 'running']);
 });

@@ -1,12 +1,11 @@
 import { type Cib, emptyCib } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { configured } from '../../diagnostics/test/support.ts';
-import { knowsRetries } from '../src/contract/feature-set.ts';
 import { alertEvents } from '../src/status/alert-events.ts';
 import { withResult } from '../src/status/operations.ts';
 
 /** Delivers results such as `app start 1`, and returns those that raise an alert. */
-function deliver(results: readonly string[], isSelfHealing = true, features = knowsRetries) {
+function deliver(results: readonly string[], isSelfHealing = true) {
   const script = `node n1\nprimitive ip Dummy\nprimitive app Dummy\ngroup g ip app meta self-healing=${isSelfHealing}`;
   let cib: Cib = { ...emptyCib, configuration: configured(script) };
   const alerted = results.filter((text, callId) => {
@@ -34,10 +33,8 @@ function deliver(results: readonly string[], isSelfHealing = true, features = kn
       isRecurring: record.intervalMs > 0,
     } as const;
     const before = cib;
-    cib = withResult(before, { ...message, node: 'n1' }, features);
-    return (
-      alertEvents([{ from: 'n1', position: { view: 1, sequence: callId }, message }], before, cib, features).length > 0
-    );
+    cib = withResult(before, { ...message, node: 'n1' });
+    return alertEvents([{ from: 'n1', position: { view: 1, sequence: callId }, message }], before, cib).length > 0;
   });
   return { alerted, status: JSON.stringify(cib.status) };
 }
@@ -59,9 +56,6 @@ test('a new failure during the retries raises an alert, and so does every failed
   expect(deliver([...attempts, ...failures]).alerted.slice(2)).toEqual(failures);
 });
 
-test('nothing changes without self-healing, or while a member runs an older release', () => {
+test('nothing changes without self-healing', () => {
   expect(deliver(attempts, false).alerted).toEqual(attempts);
-  const mixed = deliver(attempts, true, knowsRetries - 1);
-  expect(mixed.alerted).toEqual(attempts);
-  expect(mixed.status).not.toContain('retries');
 });

@@ -19,8 +19,6 @@ import { fromConfiguration } from '@systole/language/model/items';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readClusterState } from '../../../test/support/engine.ts';
-import { featureSet } from '../../crm/src/contract/feature-set.ts';
-import { replicatedOption } from '../../crm/src/contract/replicated-options.ts';
 import { fencerOptions } from '../../node/src/routing/fencer-settings.ts';
 import { ticketTimes } from '../../node/src/sites/cib-tickets.ts';
 
@@ -113,8 +111,6 @@ test('the policy engine, controller, fencer, sites, access control, shell and ve
         hasConcurrentFencing: value('concurrent-fencing'),
         noQuorumPolicy: policy === 'fence' && isFencing === false ? 'stop' : policy,
       });
-      for (const name of ['fencing-enabled', 'start-failure-is-fatal'] as const)
-        expect(replicatedOption(cib, name, featureSet)).toBe(value(name));
       expect(fencerOptions(cib, { isTwoNode: false, watchdogMs: 0, outdatedQuorumMs: 0 })).toMatchObject({
         watchdogTimeoutMs: value('fencing-watchdog-timeout'),
         isConcurrent: value('concurrent-fencing'),

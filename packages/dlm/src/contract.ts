@@ -107,9 +107,8 @@ export type LockMessage =
       readonly spaces: Readonly<Record<string, LockspaceRecord>>;
       /** Number of byte-range requests applied to the sender's table, by lockspace. */
       readonly fileLocks: Readonly<Record<string, number>>;
-      /** Absent: the sender is an earlier release that does not understand cancel requests. */
+      /** Only for a member with feature set 15, which requires them from all members. */
       readonly canCancel?: boolean;
-      /** Absent: the sender is an earlier release that numbers the changes of a re-created lockspace from 0. */
       readonly continuesNumbers?: boolean;
     }
   | { readonly kind: 'fileLock'; readonly space: string; readonly id: string; readonly request: FileRequest }

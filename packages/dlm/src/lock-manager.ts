@@ -119,7 +119,7 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
       case 'fileLock': {
         const message = { kind: 'fileLock', space: input.space, id: input.id, request: input.request } as const;
         this.#fileLocks.ask(message);
-        if (this.#isAgreed) this.#sendFileRequest(message);
+        if (this.#isAgreed) this.#send(message);
         break;
       }
       default:
@@ -214,7 +214,7 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
   }
 
   #space(name: string): Lockspace {
-    const change = [...this.#reports.values()].every((one) => one.continuesNumbers === true) ? this.#emptiedAt : 0;
+    const change = this.#emptiedAt;
     const space = this.#spaces.get(name) ?? Lockspace.agreed([{ change, begun: change, holders: {} }]);
     this.#spaces.set(name, space);
     return space;
@@ -244,7 +244,7 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
       if (sharing.includes(this.#self))
         this.#fileLocks.agreed(name, new Map(sharing.map((node) => [node, this.#reports.get(node)?.fileLocks[name]])));
     }
-    for (const message of this.#fileLocks.unanswered) this.#sendFileRequest(message);
+    for (const message of this.#fileLocks.unanswered) this.#send(message);
     for (const name of this.#spaces.keys()) this.#advance(name);
   }
 
@@ -368,16 +368,6 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
   #save(): void {
     const spaces = Object.fromEntries([...this.#spaces].map(([name, space]) => [name, space.record]));
     this.#effects.push({ type: 'saveLocks', spaces });
-  }
-
-  /**
-   * Sends a byte-range request. The kernel expects replies in request order, so if some member cannot cancel, a cancel
-   * request keeps its place in that order as a query, which changes nothing.
-   */
-  #sendFileRequest(message: Extract<LockMessage, { kind: 'fileLock' }>): void {
-    const isUnderstood =
-      message.request.what !== 'cancel' || [...this.#reports.values()].every(({ canCancel }) => canCancel === true);
-    this.#send(isUnderstood ? message : { ...message, request: { ...message.request, what: 'query' } });
   }
 
   #send(message: LockMessage): void {

@@ -137,7 +137,6 @@ export class Cluster {
   }
 
   /** Members whose reports look like those of a release without cancel requests. */
-  readonly earlierRelease = new Set<string>();
 
   #askFile(name: string, space: string, what: 'lock' | 'unlock' | 'cancel'): void {
     this.#questions += 1;
@@ -289,9 +288,7 @@ export class Cluster {
     const { name, kernel } = node;
     switch (effect.type) {
       case 'send': {
-        const message = this.earlierRelease.has(name)
-          ? { ...effect.message, canCancel: undefined, continuesNumbers: undefined }
-          : effect.message;
+        const { message } = effect;
         this.#parts.find(({ members }) => members.includes(name))?.queue.push({ from: name, message });
         break;
       }

@@ -142,22 +142,18 @@ describe('a lockspace', () => {
     expect(cluster.holders('fs')).toEqual(['n2']);
   });
 
-  test.each([
-    ['ends the wait of a program that a signal interrupts', [], ['n1']],
-    ['keeps an interrupted program waiting while a member of an earlier release takes part', ['n1'], ['n1', 'n2']],
-  ])('%s', (_name, earlier, programs) => {
+  test('ends the wait of a program that a signal interrupts', () => {
     const cluster = new Cluster(['n1', 'n2']);
-    for (const node of earlier) cluster.earlierRelease.add(node);
     for (const node of ['n1', 'n2']) cluster.mount(node, 'fs');
     cluster.settle();
     for (const node of ['n1', 'n2']) cluster.lockFile(node, 'fs');
     cluster.settle();
     cluster.interruptWait('n2', 'fs');
     cluster.settle();
-    expect(cluster.programs('fs')).toEqual(programs);
+    expect(cluster.programs('fs')).toEqual(['n1']);
     cluster.unlockFile('n1', 'fs');
     cluster.settle();
-    expect(cluster.holders('fs')).toEqual(programs.slice(1));
+    expect(cluster.holders('fs')).toEqual([]);
   });
 
   test('grants no file lock while an absent member could grant a conflicting one', () => {

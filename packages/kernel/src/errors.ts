@@ -37,7 +37,7 @@ export class SystoleError extends Error {
 export const timeoutMessage = (cause: string, consequence = 'the outcome is unknown'): string =>
   `${cause}; ${consequence}`;
 
-/** The cause in a `timeoutMessage`. The API carries only the text, which has the same form in earlier releases. */
+/** The cause in a `timeoutMessage`. The API carries only the text. */
 export const timeoutCause = (message: string): string => message.replace(/;.*$/u, '');
 
 /** Runs `act`, and rethrows any error as a SystoleError with the message `CONTEXT: ORIGINAL MESSAGE`. */

@@ -33,10 +33,6 @@ export interface QuorumDecisionInput {
    * According to the device, only these nodes have the newest state. It votes for no view that excludes all of them.
    */
   readonly newestOn?: readonly NodeId[];
-  /** Some member lacks the feature `waitsForVoters`. */
-  readonly anyMemberEndsWait?: boolean;
-  /** All members have the feature `hidesLearners`. */
-  readonly hidesLearners?: boolean;
 }
 
 export interface QuorumDecision {

@@ -384,18 +384,13 @@ export interface SavedResource {
   readonly records: readonly OperationRecord[];
   readonly recurring: readonly Execute[];
   readonly startedWith?: StartedWith;
-  /**
-   * Replaces `startedWith` in files written by 0.1.0: the last one-time operation that could have activated the
-   * resource.
-   */
-  readonly lastActive?: Execute;
   /** An incoming migration, and the wall-clock time until which the resource may still arrive. */
   readonly arriving?: { readonly request: Execute; readonly until: Epoch };
   /** The operation in progress and its process, if any. */
   readonly inFlight?: { readonly request: Execute; readonly processId: string; readonly callId: number };
   /** The highest call id issued so far on this node. */
   readonly callId: number;
-  /** The mark that identifies the resource's processes. Absent in files written by 0.1.0. */
+  /** The mark that identifies the resource's processes. */
   readonly mark?: number;
   readonly usualStartMs?: number;
 }

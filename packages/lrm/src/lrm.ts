@@ -15,6 +15,7 @@
  * The semantics follow Pacemaker's executor and controller.
  */
 import type { ResourceHistory } from '@systole/cib';
+import { migrateSavedResource } from '@systole/cib/migrations';
 import {
   byCodeUnit,
   defined,
@@ -665,7 +666,8 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
 
   // -- recovery after a restart ---------------------------------------------------------------
 
-  #restore(input: Restore): void {
+  #restore(stored: Restore): void {
+    const input = { ...stored, saved: stored.saved.map(migrateSavedResource) };
     if (this.#recovery !== undefined || this.#context.resources.size > 0) {
       this.#context.reject('restore must be the first input');
       return;

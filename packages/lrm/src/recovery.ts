@@ -98,10 +98,7 @@ export function revived(saved: SavedResource): ResourceState {
   }
   state.startedWith = startedWithOf(saved);
   state.mark = saved.mark;
-  // Releases up to 0.5.0 saved the duration only in the record of the start.
-  state.usualStartMs =
-    saved.usualStartMs ??
-    saved.records.find((one) => one.operation === 'start' && one.exitCode === exitCode.ok)?.execMs;
+  state.usualStartMs = saved.usualStartMs;
   state.isDeviceStarted = saved.agent.class === 'stonith' && expectedStateOf(saved) === 'started';
   return state;
 }

@@ -250,9 +250,8 @@ export function asEvidence(state: ResourceState, { run }: Current, result: Agent
   };
 }
 
-/** Reads the start parameters from a previous run's saved state, including the 0.1.0 format. */
-export function startedWithOf({ startedWith, lastActive, inFlight }: SavedResource): StartedWith | undefined {
+/** Reads the start parameters from a previous run's saved state. */
+export function startedWithOf({ startedWith, inFlight }: SavedResource): StartedWith | undefined {
   if (startedWith !== undefined) return startedWith;
-  if (inFlight !== undefined && isStart(inFlight.request)) return { request: inFlight.request };
-  return lastActive === undefined ? undefined : { request: lastActive };
+  return inFlight !== undefined && isStart(inFlight.request) ? { request: inFlight.request } : undefined;
 }

@@ -282,7 +282,8 @@ describe('a restarted daemon', () => {
 
   test('reads the state saved by version 0.1.0', () => {
     const lastActive = execute('start', { parameters: old });
-    const host = restarted([{ resource: 'web', agent: dummy, records: [], recurring: [], lastActive, callId: 3 }]);
+    const saved = { resource: 'web', agent: dummy, records: [], recurring: [], lastActive, callId: 3 };
+    const host = restarted([saved]);
     expect(given(host)).toEqual(old);
     host.finish('web', 0);
     host.give(execute('stop', { parameters: changed }));

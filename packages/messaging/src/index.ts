@@ -5,9 +5,7 @@
 export {
   type Configuration,
   type LinkConfiguration,
-  bundlesProtocol,
   protocolRange,
-  remoteNodesProtocol,
   type Timing,
   timingProfiles,
 } from './context/configuration.ts';
@@ -46,5 +44,4 @@ export {
 } from './wire/limits.ts';
 export { canWait, headerBytes, deferrablePrefix, tagBytes } from './wire/packet.ts';
 export type { ClusterKey, Seal } from './wire/seal.ts';
-export { checksWitness } from './context/engine-context.ts';
 export { deviceWaitMs } from './quorum/quorum-tracker.ts';

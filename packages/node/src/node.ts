@@ -42,7 +42,7 @@ import {
 import { selfHealingGroup } from '@systole/pe';
 import { RemoteLinks } from '@systole/remote/remote-links';
 import { Fencer, type FencingAssessment, type FencingEvent, historyLengthMax, targetOf } from '@systole/stonith';
-import { cibFormat, type NodeEffect, type NodeInput, type ProcessOwner } from './context/contract.ts';
+import type { NodeEffect, NodeInput, ProcessOwner } from './context/contract.ts';
 import type { NodeConfiguration, NodeStart, MessagingPort, SavedLocks } from './context/node-start.ts';
 import type { LeaseFacts } from './leases/lease-rules.ts';
 import { localMessaging } from './messaging/local-messaging.ts';
@@ -67,7 +67,6 @@ import { Persistence } from './routing/persistence.ts';
 import { ProbeRouter, probeRouterId } from './routing/probe-router.ts';
 import { ProcedureSupervisor, supervisorId } from './routing/procedure-supervisor.ts';
 import { QuorumGracePeriod } from './routing/quorum-grace-period.ts';
-import { RemoteNodesRequirement } from './routing/remote-nodes-requirement.ts';
 import { RequestRouter } from './routing/request-router.ts';
 import { StartedConfigurations } from './routing/started-configurations.ts';
 import { restored } from './storage/durable-cib.ts';
@@ -154,8 +153,7 @@ export class ClusterNode {
     const names = allNames(configuration, cib?.state.cib ?? emptyCib);
     const ids = NodeIds.of(names);
     invariant(ids.ok, ids.ok ? '' : ids.error);
-    const format = saved.cib?.format ?? cibFormat;
-    const setup = messagingSetup(configuration, names, format);
+    const setup = messagingSetup(configuration, names);
     invariant(setup.ok, setup.ok ? '' : setup.error);
 
     this.#engine = ports.messaging ?? localMessaging(setup.value, ports, saved.membership, now);
@@ -232,7 +230,6 @@ export class ClusterNode {
       isDc: () => this.#crm.state.dc === self,
       hasQuorum: () => this.#crm.state.quorum === 'held',
       isLeaving: () => this.#crm.state.isLeaving,
-      isShared: () => this.#crm.sharesAlerts,
     });
     this.#links = new RemoteLinks(
       {
@@ -254,7 +251,6 @@ export class ClusterNode {
     this.#quorumGrace = new QuorumGracePeriod(this.#context);
     this.#cleanDepartures = new CleanDepartures(self);
     this.#persistence = new Persistence(this.#crm, this.#context);
-    this.#persistence.requireFormat(format);
     this.#persistence.joinGeneration(savedGeneration(saved.membership).number);
     const isTwoNode = (configuration.quorum.twoNode ?? false) !== false;
     this.#fencerRouter = new FencerRouter(
@@ -278,7 +274,6 @@ export class ClusterNode {
         network: this.#network,
         persistence: this.#persistence,
         cib: () => this.#crm.cib,
-        format,
         take: (effect) => this.#messagingRouter.take(effect),
         viewNumber: () => this.#messagingRouter.view?.tag.number,
       },
@@ -344,12 +339,8 @@ export class ClusterNode {
       },
       this.#context,
     );
-    const remoteNodes = new RemoteNodesRequirement(
-      { ...shared, view: () => this.#messagingRouter.view, format },
-      this.#context,
-    );
     this.#crmRouter = new CrmRouter(
-      { ...shared, messaging: this.#messagingRouter, probes: this.#probes, remoteNodes, wallClock },
+      { ...shared, messaging: this.#messagingRouter, probes: this.#probes, wallClock },
       this.#context,
     );
 
@@ -537,7 +528,7 @@ export class ClusterNode {
       self,
       hasQuorum: this.#crm.state.quorum === 'held',
       isLastVote: isLastVote(self, members, votes),
-      isSupported: this.#crm.knowsLeases && !this.isTwoNodeMode && outdatedQuorumMs === 0,
+      isSupported: !this.isTwoNodeMode && outdatedQuorumMs === 0,
       device: this.quorumSettings.device?.kind,
       killCommandOf: (resource) => this.#lrm.killCommandOf(resource),
     };

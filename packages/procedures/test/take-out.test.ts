@@ -43,10 +43,10 @@ test.for([
   expect(codesOf(cluster([fence, ...web]), facts)).toEqual(codes);
 });
 
-test.for([{ down: '' }, { services: 'db' }])('a drain that leaves only replicas is rolled back: %j', (data) => {
+test('a drain that leaves only replicas is rolled back', () => {
   const replicas = cluster([fence, 'primitive db ocf:heartbeat:Stateful', 'clone dbs db meta promotable=true']);
   const healthy = settled(withAttributeUpdate(replicas, { node: 'n1', values: { 'master-db': '10' } }), present);
-  const drained = settled(beginStandby(healthy, { ...drain, data }), present);
+  const drained = settled(beginStandby(healthy, { ...drain, data: { down: '' } }), present);
   expect(codesOf(drained, { loss: [] })).toEqual(['outage']);
 
   const waiting = supervised(supervised(drained, 0), 29_000);

@@ -173,8 +173,8 @@ describe('after an arbiter restart', () => {
   test('another lineage waits for one lease', () => {
     const server = new ArbiterServer(saved, 0);
 
-    expect(play(server, [half([3, 4], 8)], 0, GRANT_LEASE_MS).votes).toEqual({ 3: 'wait', 4: 'wait' });
-    expect(play(server, [half([3, 4], 8)], GRANT_LEASE_MS + 250, GRANT_LEASE_MS + 500).votes).toEqual({
+    expect(play(server, [half([3, 4], 10)], 0, GRANT_LEASE_MS).votes).toEqual({ 3: 'wait', 4: 'wait' });
+    expect(play(server, [half([3, 4], 10)], GRANT_LEASE_MS + 250, GRANT_LEASE_MS + 500).votes).toEqual({
       3: 'grant',
       4: 'grant',
     });
@@ -385,13 +385,13 @@ describe('a change acknowledged by one partition alone', () => {
     expect(after(6)?.vote).toBe('grant');
   });
 
-  test('does not block a re-created cluster of this or an older release', () => {
+  test('does not block a re-created cluster', () => {
     const record = { grantNumber: 3, view: { number: 500, hash: 1 }, members: [1], newestOn: [1], newestSince: 500 };
     const restarted = play(new ArbiterServer(record, 0), [half([1, 2], 2, { ...two, storedOn: [1, 2] })], 0, 8000);
     expect(restarted.verdicts.get(1)).toMatchObject({ vote: 'wait', mustExceed: 500 });
     const server = new ArbiterServer(record, 0);
-    play(server, [half([1, 2], 2, two)], 0, 8000);
-    expect(play(server, [alone(2, 3, { lineage: 2 })], 20_000, 25_000).votes).toEqual({ 2: 'grant' });
+    play(server, [half([1, 2], 501, { ...two, storedOn: [1, 2] })], 0, 8000);
+    expect(play(server, [alone(2, 502, { lineage: 501 })], 20_000, 25_000).votes).toEqual({ 2: 'grant' });
   });
 
   test('counts as known to a later view that was quorate without this arbiter, but not to an earlier one', () => {
@@ -416,12 +416,6 @@ describe('a change acknowledged by one partition alone', () => {
     const { votes, verdicts } = play(new ArbiterServer(undefined, 0), views, 0, 5000);
     expect(votes).toEqual({ 1: 'grant', 2: 'deny' });
     expect(verdicts.get(2)?.mustExceed).toBeUndefined();
-  });
-
-  test('does not make a member of an older release wait for a higher number', () => {
-    const server = new ArbiterServer(undefined, 0);
-    play(server, [alone(1, 5)], 0, 2000);
-    expect(play(server, [alone(2, 4)], 20_000, 25_000).votes).toEqual({ 2: 'grant' });
   });
 
   test('counts as known to every member that merged since, if their release does not report storing it', () => {

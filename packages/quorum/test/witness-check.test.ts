@@ -6,9 +6,9 @@ const two = baseOf([1, 2]);
 /** Longer than the interval between checks, with their retries. */
 const checkedMs = 60_000;
 
-function together(kind: 'disk' | 'http', checking: readonly number[] = [1, 2], isCheckedByAll = true): WitnessWorld {
+function together(kind: 'disk' | 'http', checking: readonly number[] = [1, 2]): WitnessWorld {
   const world = new WitnessWorld(kind, [1, 2]);
-  for (const node of checking) world.view(node, { ...viewOf(5, [1, 2], two), storedOn: [1, 2], isCheckedByAll });
+  for (const node of checking) world.view(node, { ...viewOf(5, [1, 2], two), storedOn: [1, 2] });
   world.run(checkedMs);
   return world;
 }
@@ -82,9 +82,5 @@ describe('a disk on which a member never writes', () => {
     const world = together('disk', [1]);
     expect(world.slots[1]).toEqual(new Uint8Array(SLOT_BYTES));
     expect(world.problemOf(1)).toContain('nothing that 2 writes appears on this disk');
-  });
-
-  test('is not reported if that member may run a release without checks', () => {
-    expect(together('disk', [1], false).problemOf(1)).toBeUndefined();
   });
 });

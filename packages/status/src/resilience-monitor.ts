@@ -127,11 +127,7 @@ export class ResilienceMonitor {
     const begin = now();
     for (;;) {
       const report = await this.#parts.report();
-      const isChecking =
-        node.controller.checksFenceDevices &&
-        report.quorate &&
-        isSteady(report) &&
-        !report.nodes.some(({ unclean }) => unclean === true);
+      const isChecking = report.quorate && isSteady(report) && !report.nodes.some(({ unclean }) => unclean === true);
       const all = isChecking ? pendingFenceChecks(this.#factsOf(node.cib, report)) : [];
       this.#pendingSince = new Map(all.map(({ id }) => [id, this.#pendingSince.get(id) ?? now()]));
       if (all.length === 0 || now() >= Math.min(begin, ...this.#pendingSince.values()) + limitMs)

@@ -1,10 +1,8 @@
 /** Builds the response to `GET /v1/status` from the node's state and the policy engine's evaluation of the CIB. */
-import { configuredChecks } from '@systole/admission/lint/health-checks';
 import type { StatusReport } from '@systole/api';
 import { namesIn, type ResourceNames } from '@systole/api/resource-names';
 import {
   type Cib,
-  connectedNodes,
   addressHoldPrefix,
   describeAddressHold,
   describeLinkProblem,
@@ -258,7 +256,7 @@ export function statusReport(
       impairedStandbys,
       reachability,
     }),
-    ...(node.controller.rollsStandbys && defined({ hotStandbys, rollingRestarts })),
+    ...defined({ hotStandbys, rollingRestarts }),
     ...(alerts.length === 0 ? {} : { alertFailures: alerts }),
     ...(outdated.length === 0 ? {} : { outdatedCopies: outdated }),
     ...(lockspaces.length === 0 ? {} : { lockspaces }),
@@ -285,26 +283,6 @@ export function statusReport(
     failures,
     ...(selfFencing === undefined ? {} : { selfFencing: selfFencing() }),
     ...(site === undefined ? {} : { site: site() }),
-    messages: [
-      ...messages,
-      ...(node.controller.knowsBundles ? [] : waitingBundles(cib)),
-      ...(node.controller.runsHealthChecks ? [] : skippedChecks(cib)),
-    ],
+    messages,
   };
 }
-
-function skippedChecks({ configuration }: Cib): StatusReport['messages'] {
-  const [first, ...others] = configuredChecks(configuration).keys();
-  if (first === undefined) return [];
-  const names = others.length === 0 ? first : `${first} and ${others.length} more`;
-  const text = `the health-check of ${names} may be skipped until all members are upgraded: earlier releases ignore it`;
-  return [{ level: 'warning', text }];
-}
-
-const waitingBundles = ({ configuration }: Cib): StatusReport['messages'] =>
-  connectedNodes(configuration)
-    .filter(({ kind }) => kind === 'bundle')
-    .map(({ name }) => ({
-      level: 'warning',
-      text: `${name} will start once all members are upgraded: earlier releases cannot run a primitive inside a bundle`,
-    }));

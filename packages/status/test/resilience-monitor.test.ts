@@ -5,14 +5,26 @@ import { instant } from '@systole/kernel';
 import type { ClusterNode } from '@systole/node';
 import { inject } from '@systole/pe';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { withAttributes } from '../../crm/src/status/node-state.ts';
+import { pendingFenceChecks } from '../src/resilience/fence-checks.ts';
+import { readinessAttribute } from '../src/resilience/readiness.ts';
 import { ResilienceMonitor } from '../src/resilience-monitor.ts';
 import type { StatusSources } from '../src/status-sources.ts';
 import { cluster, edited, factsOf, fence, names, present, web } from './resilience-support.ts';
 
 const many = Array.from({ length: 101 }, (_, index) => `primitive r${index} ocf:heartbeat:Dummy`);
 
+function withFenceChecksPassed(cib: Cib): Cib {
+  const byMember = Map.groupBy(pendingFenceChecks(factsOf(cib)), ({ member }) => member);
+  return [...byMember].reduce((before, [member, checks]) => {
+    const fenceChecks = Object.fromEntries(checks.map(({ id }) => [id, 'ok']));
+    return withAttributes(before, member, { [readinessAttribute]: JSON.stringify({ fenceChecks }) });
+  }, cib);
+}
+
 /** Each prediction takes `questionMs` on the monitor's clock. */
-function monitorOf(cib: Cib, { questionMs = 0, fails = false, hangs = false, state = 'idle', quorum = 2 } = {}) {
+function monitorOf(unchecked: Cib, { questionMs = 0, fails = false, hangs = false, state = 'idle', quorum = 2 } = {}) {
+  const cib = withFenceChecksPassed(unchecked);
   const asked: string[] = [];
   const clock = { offsetMs: 0 };
   const voters = [1, 2, 3].map((node) => ({ node, votes: 1 }));

@@ -69,7 +69,12 @@ test('with both copies in sync, there is one healthy service, which survives the
 test.for([
   [resync, 'n1', 'n2: resynchronizing, 37% done', 'wait until the data of wiki on n2 is in sync'],
   ['in-sync', 'n1', 'n2: outdated until n1 has resynchronized it', 'wait until'],
-  ['broken: the disk has failed', 'n1', 'n2: the disk has failed', 'systole service replace-disk wiki n2 DEVICE'],
+  [
+    'broken: the disk has failed [code=disk-failed]',
+    'n1',
+    'n2: the disk has failed',
+    'systole service replace-disk wiki n2 DEVICE',
+  ],
   ['broken: not connected to n1', undefined, 'n2: not connected to n1', 'when the volume is running on n1'],
   [
     'broken: not connected to n1, although both nodes keep trying [code=disconnected,unreachable]',
@@ -95,7 +100,7 @@ test('a secondary that could not mount the volume is not counted on, although it
   const obstacle = '/var/lib/wiki is not empty; move its files away';
   const cib = withAttributeUpdate(copies('in-sync', 'in-sync'), {
     node: 'n2',
-    values: { 'replication-wiki-volume': `broken: cannot be promoted: ${obstacle}` },
+    values: { 'replication-wiki-volume': `broken: cannot be promoted: ${obstacle} [code=not-promotable]` },
   });
   expect(await summaryOf(cib)).toMatch(/^Would not survive the loss of n1/);
   expect(replicaFindings(statusOf(cib))).toMatchObject([
@@ -155,7 +160,7 @@ test.for([
 });
 
 test('the secondary has the only current copy if the disk of the primary has failed', async () => {
-  const cib = copies('broken: the disk has failed', 'in-sync');
+  const cib = copies('broken: the disk has failed [code=disk-failed]', 'in-sync');
   expect(soleCopiesOn(statusOf(cib).resources, ['n1'])).toEqual([]);
   expect(soleCopiesOn(statusOf(cib).resources, ['n2'])).toMatchObject([
     { text: expect.stringMatching(/^n2 has the only/) as string },
@@ -165,15 +170,17 @@ test('the secondary has the only current copy if the disk of the primary has fai
 
 test('a drain waits for the target of a resynchronization, but not for a failed disk', () => {
   expect(resynchronizingOn(statusOf(copies('in-sync', resync, 'n1')).resources, ['n2'])).toHaveLength(1);
-  expect(resynchronizingOn(statusOf(copies('in-sync', 'broken: the disk has failed', 'n1')).resources, ['n2'])).toEqual(
-    [],
-  );
+  expect(
+    resynchronizingOn(statusOf(copies('in-sync', 'broken: the disk has failed [code=disk-failed]', 'n1')).resources, [
+      'n2',
+    ]),
+  ).toEqual([]);
 });
 
 test.for([
   ['broken: waiting for n1, which may have newer data', undefined, /bring back n1.*systole service promote wiki n2/i],
   ['broken: outdated, and not connected to n1', 'n1', /bring back n1.*systole service promote wiki n2/i],
-  ['broken: incomplete, and not connected to n1', 'n1', /bring back n1.*cannot be promoted/i],
+  ['broken: incomplete, and not connected to n1 [code=incomplete]', 'n1', /bring back n1.*cannot be promoted/i],
 ] as const)('without its peer, a copy that reports %j is an outage with one next step', ([report, holder, next]) => {
   const status = statusOf(copies(undefined, report, holder));
   const nodes = status.nodes.map((one) => (one.name === 'n1' ? { ...one, state: 'offline' as const } : one));
@@ -183,9 +190,9 @@ test.for([
 
 test.for([
   [undefined, /start the volume on n1/i],
-  ['broken: cannot attach /dev/vdb: Device or resource busy', /fix the reported error on n1/i],
+  ['broken: cannot attach /dev/vdb: Device or resource busy [code=cannot-attach]', /fix the reported error on n1/i],
   [
-    'broken: no disk has the copy 1A: /dev/vdb is missing, unreadable or erased',
+    'broken: no disk has the copy 1A: /dev/vdb is missing, unreadable or erased [code=disk-missing]',
     /check that the disk on n1 is attached/i,
   ],
 ] as const)('no destructive command is advised while the current copy may be intact: %s', ([report, next]) => {

@@ -169,7 +169,7 @@ describe('a reboot switches only its target', skipIf(required.unmet), () => {
     const devices = layout.devices.map((text, index) => deviceOf(text, index));
     const nodes = names.map((name) => ({ id: name, name, attributes: {} }));
     fencers.giveAll({ type: 'membersChanged', members: ['n1'], isQuorate: true, nodes });
-    fencers.giveAll({ type: 'cibAgreed', sharesRecords: true });
+    fencers.giveAll({ type: 'cibAgreed' });
     fencers.devices(...devices);
     if (layout.isOneLevel === true)
       fencers.giveAll({ type: 'topologyChanged', levels: [level('n2', 1, ...devices.map(({ id }) => id))] });

@@ -70,7 +70,6 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
         break;
       case 'cibAgreed':
         this.#cancellations.cibAgreed();
-        this.#context.sharesRecords = input.sharesRecords === true;
         break;
       case 'memberJoined':
         this.#memberJoined(input);
@@ -259,8 +258,8 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
   }
 
   #memberJoined({ node, incarnation, isConflictFree }: MemberJoined): void {
-    const { self, members, sharesRecords } = this.#context;
-    if (sharesRecords && node !== self && members.includes(node) && this.#greeted.get(node) !== incarnation) {
+    const { self, members } = this.#context;
+    if (node !== self && members.includes(node) && this.#greeted.get(node) !== incarnation) {
       this.#greeted.set(node, incarnation);
       this.#context.sendRecords(node, this.#records());
     }

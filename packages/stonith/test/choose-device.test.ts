@@ -83,14 +83,9 @@ describe('a topology', () => {
 
   test.for([
     ['reboots with a single device', { levels: [['a']] }, 'reboot a@n1!, fenced'],
-    ['switches all devices off before any on', both, 'off a@n1, off b@n1!, on a@n1, on b@n1, fenced'],
-    ['may leave the power-on to the executors', { ...both, endsWhenOff: true }, 'off a@n1, off b@n1!, fenced'],
+    ['ends when all devices are off', both, 'off a@n1, off b@n1!, fenced'],
     ['does not power on after "off"', { ...both, action: 'off' }, 'off a@n1, off b@n1!, fenced'],
-    [
-      'waits for the watchdog once',
-      { levels: [['a', 'watchdog']], hasWatchdog: true },
-      'off a@n1, watchdog!, on a@n1, fenced',
-    ],
+    ['waits for the watchdog once', { levels: [['a', 'watchdog']], hasWatchdog: true }, 'off a@n1, watchdog!, fenced'],
     ['skips a watchdog that the target does not have', { levels: [['watchdog']] }, 'exhausted'],
   ] as const)('%s', ([, more, expected]) => {
     expect(execute(planOf({ n1: [a, b] }, more)).text).toBe(expected);
@@ -100,15 +95,6 @@ describe('a topology', () => {
     const plan = planOf({ n1: [a, b], n2: [a] }, { levels: [['a'], ['b']] });
     expect(execute(plan, /a@n1/u).text).toBe('reboot a@n1!, reboot b@n1!, fenced');
     expect(execute(plan, /a@n1/u, false).text).toBe('reboot a@n1!, reboot a@n2!, fenced');
-  });
-
-  test('succeeds although a power-on fails, is not wanted, or is offered only by the target', () => {
-    expect(execute(planOf({ n1: [a, b] }, both), /on a/u).text).toMatch(/on a@n1, on b@n1, fenced$/u);
-    for (const offers of [{ n1: [offer('a', { isRebootOff: true }), b] }, { n1: [b], n3: [a] }])
-      expect(execute(planOf(offers, both))).toMatchObject({
-        text: expect.stringMatching(/!, on b@n1, fenced$/u),
-        missing: [],
-      });
   });
 
   test('reports a device that no node offers, but not one that has failed', () => {
@@ -135,7 +121,7 @@ describe('the times', () => {
     [{ action: 'on', delayMs: 5 }, ['100 0 0'], 205],
     [{ levels: [['missing'], ['a']] }, ['20 3 0'], 23],
     [{ levels: [['b'], ['missing', 'a']] }, ['100 0 0'], 113],
-    [{ levels: [['a', 'b']], delayMs: 5 }, ['10 3 5', '100 0 0', '100 0 0', '100 0 0'], 118],
+    [{ levels: [['a', 'b']], delayMs: 5 }, ['10 3 5', '100 0 0'], 118],
     [{ levels: [['missing']] }, [], 100],
   ] as const)('of the steps and of the whole plan follow from %j', ([more, steps, totalMs]) => {
     const plan = planOf({ n1: [timed, b] }, more);

@@ -423,6 +423,7 @@ describe('levels', () => {
       'fence_a off gamma @alpha',
       'fence_bad off gamma @alpha',
       'fence_b reboot gamma @alpha',
+      'fence_a on gamma @alpha',
     ]);
   });
 });

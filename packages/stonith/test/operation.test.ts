@@ -40,7 +40,6 @@ class Scene {
       watchdogDoubt: undefined,
       isQuorate: true,
       goneTimeoutMs: 50,
-      endsWhenOff: false,
       failedBefore: [],
       objections: [],
       isDiskMessage: (device) => device === 'disk',
@@ -141,10 +140,9 @@ describe('a timeout', () => {
     ]);
   });
 
-  test('of the whole operation fails it, unless all devices are already off', () => {
+  test('of the whole operation fails it', () => {
     const scene = (): Scene => new Scene({ levels: [['a', 'b']] }).offered('a', 'b').performed('ok');
     expect(scene().expire('total').ends).toEqual(['timedOut [] timed out after 240 ms']);
-    expect(scene().performed('ok').expire('total').ends).toEqual(['ok [a,b]']);
   });
 });
 

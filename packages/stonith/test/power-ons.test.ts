@@ -103,17 +103,6 @@ describe('a reboot', () => {
     fencers.run();
     expect(fencers.actions).toEqual([`${configured.agent.type} ${action} gamma @alpha`]);
   });
-
-  test('is not split, and no new message is sent, while a member has an earlier release', () => {
-    const fencers = cluster(power('fence_quick'));
-    fencers.giveAll({ type: 'cibAgreed', sharesRecords: false });
-    const before = fencers.effects.length;
-    fencers.give('alpha', { type: 'memberJoined', node: 'beta', incarnation: 2, isConflictFree: true });
-    fencers.fence('alpha', 'gamma', reboot);
-    fencers.run();
-    expect(fencers.actions).toEqual(['fence_quick reboot gamma @alpha']);
-    expect(JSON.stringify(fencers.effects.slice(before))).not.toContain('"records"');
-  });
 });
 
 describe('a power-on', () => {

@@ -119,7 +119,7 @@ export class VirtualFencers {
 
   /** Makes all nodes full members of a cluster that has feature set 11. */
   shareRecords(): void {
-    this.giveAll({ type: 'cibAgreed', sharesRecords: true });
+    this.giveAll({ type: 'cibAgreed' });
     for (const node of this.#nodes.keys())
       this.giveAll({ type: 'memberJoined', node, incarnation: 1, isConflictFree: true });
     this.runFor(10);

@@ -141,7 +141,7 @@ export const isFenced = (configuration: Configuration): boolean =>
   clusterOption(configuration, 'fencing-enabled') &&
   (configuredDevices(configuration).length > 0 || clusterOption(configuration, 'fencing-watchdog-timeout') !== 0);
 
-/** A file that release 0.6.0 imported may disable fencing. That must not apply to a fenced cluster. */
+/** An imported file may disable fencing. That must not apply to a fenced cluster. */
 export function withFencingKept(before: Configuration, after: Configuration): Configuration {
   if (!isFenced(before)) return after;
   const options = after.options.map((set) => ({

@@ -347,8 +347,8 @@ export const variants: readonly Variant[] = [
   {
     name: 'power: fencing waits for the machine to power on',
     file: 'stonith/src/devices/provider.ts',
-    find: 'if (!sharesRecords) return false;',
-    replace: 'if (sharesRecords) return false;',
+    find: 'return !sameName(target, self) && canSplitReboot(',
+    replace: 'return sameName(target, self) && canSplitReboot(',
     with: powerFaults,
     seeds: 60,
     took: 10,
@@ -744,8 +744,8 @@ export const variants: readonly Variant[] = [
   {
     name: 'the checksum of a record is not verified',
     file: 'node/src/storage/records.ts',
-    find: 'Number(length) === content.length && checksum === crc32(content).toString(16);',
-    replace: 'Number(length) === content.length && checksum !== undefined;',
+    find: '&&\n    checksum === crc32(content).toString(16);',
+    replace: '&& checksum !== undefined;',
     seeds: 300,
     took: 48,
   },

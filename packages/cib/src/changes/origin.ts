@@ -29,5 +29,8 @@ export type Origin =
   | { readonly type: 'attribute'; readonly name: string }
   | { readonly type: 'other' };
 
+/** The origin of a request or of a history record. */
+export const originOf = ({ origin }: { readonly origin?: Origin }): Origin => origin ?? { type: 'other' };
+
 /** Agents and hooks use only Pacemaker's tools. */
 export const mayWriteAgentState = ({ type }: Origin): boolean => type === 'cibadmin' || type === 'attribute';

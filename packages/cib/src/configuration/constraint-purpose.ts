@@ -5,7 +5,7 @@
 import type { Constraint } from '../model/constraints.ts';
 import { inferredPurpose } from './service-inference.ts';
 
-/** Earlier releases look for the last three, so their text cannot change. */
+/** These words are stored in the CIB, so they cannot change. */
 const reservedComments = {
   /** The order of `--needs`. */
   needs: 'systole-needs',

@@ -88,7 +88,6 @@ export type InstanceReachability = ReachabilityVerdict & { readonly service: str
 
 /**
  * The verdicts of all members. Except for `failed-before`, there is none for an instance that is stopped or fails its health check.
- * An earlier release has none.
  */
 export const reachabilityIn = ({ status }: Cib): readonly InstanceReachability[] =>
   status.nodes

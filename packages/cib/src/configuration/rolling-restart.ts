@@ -19,7 +19,6 @@ export interface StandbyRevision {
 export const formatStandbyRevision = ({ clone, digest, members }: StandbyRevision): string =>
   [clone, digest, ...members].join(' ');
 
-/** Releases up to 0.6.0 recorded none. */
 export function standbyRevisionOf({ other }: OperationRecord): StandbyRevision | undefined {
   const [clone, digest, ...members] = other?.[standbyRevisionName]?.split(' ') ?? [];
   return clone === undefined || digest === undefined ? undefined : { clone, digest, members };
@@ -50,7 +49,7 @@ export interface RestartRequest {
 const uptimeWord = 'uptime=';
 const forceWord = 'force';
 
-/** The options are further words in the list, which release 0.7.0 ignores. */
+/** The options are further words in the list. */
 export const formatRestartRequest = ({ calls, uptimeSeconds, isForced }: RestartRequest): string =>
   [calls, uptimeSeconds === undefined ? [] : uptimeWord + uptimeSeconds, isForced === true ? forceWord : []]
     .flat()

@@ -1,6 +1,6 @@
 /**
  * Everything that is inferred about services from IDs and from the shape of constraints. It applies only where nothing is stored:
- * to hand-written resources, and to those of releases up to 0.7.0, which may also add a part to a marked service during an upgrade.
+ * to resources without the marks of a service, such as hand-written ones.
  */
 import type { Constraint } from '../model/constraints.ts';
 
@@ -16,7 +16,7 @@ export function inferredPurpose(constraint: Constraint): 'needs' | 'address' | '
   return constraint.kind === 'location' && id === `${constraint.resource}-nodes` ? 'volume-nodes' : undefined;
 }
 
-/** Whether an earlier release has created this group to hold the addresses of the service. */
+/** Whether this group without marks holds the addresses of the service. */
 export const isUnmarkedAddressGroup = (id: string, service: string): boolean => isNumbered(id, `${service}-ips`);
 
 /** What is stored about an address or a volume, and about the only resource with which a colocation connects it. */
@@ -30,8 +30,7 @@ export interface SolePartner {
 }
 
 /**
- * Whether the part belongs to its partner. An earlier release copies the marks of an existing address to a new one, so only the
- * first address of a marked service can lack them.
+ * Whether the part belongs to its partner. Only the first address of a marked service can lack the marks.
  */
 export const isInferredPart = ({ part, isAddress, partner, hasMark, partnerHasAddress }: SolePartner): boolean =>
   !hasMark ||

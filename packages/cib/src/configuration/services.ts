@@ -16,7 +16,7 @@ export interface Need {
   readonly order: string;
   /** The order is the value of `--needs`. Any other belongs to whoever wrote it. */
   readonly isSetting: boolean;
-  /** It waits only for the service's volume. Release 0.7.0 wrote such orders for `--needs`, where they have no effect. */
+  /** It waits only for the service's volume. As the order of a `--needs`, that has no effect. */
   readonly isAfterVolume: boolean;
 }
 

@@ -1,5 +1,4 @@
 /** The code of an operation's exit reason, which its record keeps among the `other` attributes. */
-import { legacyReasonCode } from './legacy-codes.ts';
 import type { OperationRecord } from './status.ts';
 
 export const reasonCodeName = 'systole-reason';
@@ -16,5 +15,4 @@ export const reasonCodes = {
   notStarted: 'not-started',
 } as const;
 
-export const reasonCodeOf = ({ other, exitReason = '' }: OperationRecord): string | undefined =>
-  other?.[reasonCodeName] ?? legacyReasonCode(exitReason);
+export const reasonCodeOf = ({ other }: OperationRecord): string | undefined => other?.[reasonCodeName];

@@ -1,6 +1,5 @@
 /** The node attribute `replication-PRIMITIVE`, in which a promotable agent reports a replica: `STATE[ lag=NUMBER(s|B)][: CAUSE[ [code=CODES]]]`. */
 import { printable, splitCodes } from '@systole/kernel';
-import { legacyVolumeCodes } from './legacy-codes.ts';
 import type { Status } from './status.ts';
 import type { Verification } from './volume-verification.ts';
 
@@ -63,8 +62,8 @@ type VolumeCode =
   | 'peer-error';
 
 /** Whether the report of a replicated volume's copy has one of these codes. */
-export const hasVolumeCode = ({ cause = '', codes }: Partial<Replication>, ...wanted: readonly VolumeCode[]): boolean =>
-  wanted.some((code) => (codes ?? legacyVolumeCodes(cause)).includes(code));
+export const hasVolumeCode = ({ codes = [] }: Partial<Replication>, ...wanted: readonly VolumeCode[]): boolean =>
+  wanted.some((code) => codes.includes(code));
 
 /** What the disk of a replicated volume's copy holds. */
 export function copyContents(report: Partial<Replication> = {}): 'nothing' | 'part' | 'all' | 'unknown' {

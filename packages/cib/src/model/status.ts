@@ -160,7 +160,6 @@ export const startCallsName = 'start-calls';
 /** A key in the `other` attributes of a reload's record, whose operation is `start`, `promote` or `monitor`. */
 export const reloadName = 'is-reload';
 
-/** Release 0.5.0 and earlier did not mark reloads. */
 export const isReloadRecord = ({ other }: OperationRecord): boolean => other?.[reloadName] !== undefined;
 
 /** A key in the `other` attributes of a guest connection's record: the resource that the guest node runs in. */

@@ -9,6 +9,7 @@ const backup: Backup = {
   cluster: 'web',
   node: 'n2',
   nodes: ['n1', 'n2', 'n3'],
+  directories: [],
   createdAt: '2026-01-01T00:00:00.000Z',
   cibVersion: '0.3.0',
   configuration: '<cib/>',

@@ -55,6 +55,7 @@ async function run(flags = '', changes: Partial<Backup> = {}): Promise<string> {
     cluster: 'web',
     node: 'n1',
     nodes: ['n1', 'n2'],
+    directories: [],
     createdAt: '2026-01-01T00:00:00.000Z',
     cibVersion: '0.3.0',
     configuration: exportCib(emptyCib),

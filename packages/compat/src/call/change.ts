@@ -1,6 +1,6 @@
 /** How the tools change the CIB: on the cluster through the node's admission control, or in the file that `CIB_file` names. */
 import type { Override } from '@systole/api';
-import { type Cib, diff, operatorSuffix, type Origin } from '@systole/cib';
+import { type Cib, diff, type Origin } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { overridesAgentState, withAgentMarks } from '@systole/language/draft/agent-state';
 import { Draft } from '@systole/language/draft/draft';
@@ -54,7 +54,7 @@ export async function changeCib(
       type: 'change',
       change: diff(cib, { ...after, configuration }),
       user: unnamedCaller,
-      command: isOverride ? command + operatorSuffix : command,
+      command: isOverride ? `${command} (operator)` : command,
       origin: isOverride ? ({ type: 'other' } as const) : origin,
     } as const;
     const answer = await context.request(override === undefined ? request : { ...request, override });

@@ -15,8 +15,6 @@ export interface CrmContext extends StepContext<CrmEffect> {
   readonly isQuorumHeldNow: () => boolean;
   /** Whether the members that are shutting down will take quorum with them (`status/quorum-ending.ts`). */
   readonly isQuorumEnding: () => boolean;
-  /** All members of this partition count node checks as stateless. */
-  readonly knowsStatelessChecks: () => boolean;
   /** Whether a cluster that was restored from a backup has replaced this one. */
   readonly isSuperseded: () => boolean;
   /** Whether this node may act without quorum, because of `no-quorum-policy=ignore`. */

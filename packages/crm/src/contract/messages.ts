@@ -21,7 +21,6 @@
  * | `alerted` | the member that notified a recipient | events that no other member needs to deliver |
  * | `relayed` | the holder of a remote node | one of the messages above, on that node's behalf |
  * | `maintained` | the DC | the remote nodes that are in maintenance |
- * | `newRemotes` | the DC | new remote nodes, on which nothing has run yet |
  * | `leaseExpired` | the DC | a lost node has had enough time to kill a service |
  * | `waiting` | the DC | what its actions are waiting for, for `status` |
  * | `outages` | the DC | resources that should be running but are not, for alerts |
@@ -255,11 +254,6 @@ interface Maintained {
   readonly nodes: Readonly<Record<string, boolean>>;
 }
 
-interface NewRemotes {
-  readonly type: 'newRemotes';
-  readonly nodes: readonly string[];
-}
-
 export interface LeaseExpired {
   readonly type: 'leaseExpired';
   readonly node: string;
@@ -295,7 +289,7 @@ export interface RemainingWork {
 
 export interface Waiting extends WaitingActions {
   readonly type: 'waiting';
-  /** Absent if the DC has to plan again, or if the lists would be too long. Earlier releases ignore it. */
+  /** Absent if the DC has to plan again, or if the lists would be too long. */
   readonly remaining?: RemainingWork;
 }
 
@@ -337,7 +331,6 @@ export type ControllerMessage =
   | Alerted
   | Relayed
   | Maintained
-  | NewRemotes
   | LeaseExpired
   | Waiting
   | Outages
@@ -473,7 +466,6 @@ const shapes: Readonly<Record<ControllerMessage['type'], ReturnType<typeof Type.
     missed: Type.Optional(Type.Array(Type.Object({ number: whole, message: Type.Object({ type: text }) }))),
   }),
   maintained: Type.Object({ nodes: Type.Record(text, Type.Boolean()) }),
-  newRemotes: Type.Object({ nodes: Type.Array(text) }),
   leaseExpired: Type.Object({ node: text, service: text, view: Type.Integer() }),
   waiting: Type.Object({
     actions: Type.Array(

@@ -1,13 +1,5 @@
 /** The part of a plan that may run while the DC waits for the sake of resources that have state. */
-import {
-  allPrimitives,
-  type Cib,
-  postponesActions,
-  recoveryClass,
-  recoveryClasses,
-  recoveryOf,
-  type Resource,
-} from '@systole/cib';
+import { type Cib, postponesActions, recoveryClass, recoveryClasses } from '@systole/cib';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { historyName } from '../contract/transition-action.ts';
 import { editNodeState } from '../status/node-state.ts';
@@ -19,22 +11,6 @@ export const withPostponement = (cib: Cib, dc: string): Cib =>
   recoveryClasses(cib.configuration).has('stateless')
     ? editNodeState(cib, dc, (state) => ({ ...state, other: { ...state.other, [postponesActions]: 'true' } }))
     : cib;
-
-/**
- * Makes the policy engine treat node checks as release 0.6.0 does, and stop them without quorum. A member of that release would
- * otherwise be reset by its watchdog for running them.
- */
-export function withExclusiveChecks(cib: Cib): Cib {
-  const { configuration } = cib;
-  const isCheck = ({ id }: Resource): boolean => recoveryOf(configuration, id).allowance?.type === 'node-check';
-  const exclusive = (resource: Resource): Resource => {
-    if (!allPrimitives([resource]).some(isCheck)) return resource;
-    const id = `${resource.id}-exclusive`;
-    const pairs = [{ id: `${id}-allow-duplicates`, name: 'allow-duplicates', value: 'false' }];
-    return { ...resource, meta: [...resource.meta, { id, pairs }] };
-  };
-  return { ...cib, configuration: { ...configuration, resources: configuration.resources.map(exclusive) } };
-}
 
 /** `transition` is what remains of the plan `whole` without the absent nodes and the operations in flight. */
 export function onlyStateless(transition: Transition, whole: Transition, cib: Cib): Transition {

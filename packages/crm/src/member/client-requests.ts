@@ -18,7 +18,6 @@ import {
 import { timeoutMessage, unreachable } from '@systole/kernel';
 import type { Answer, ClientRequest, CrmInput, CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
-import { stopsWholeCluster, storesOrigins } from '../contract/feature-set.ts';
 import { type ChangeMessage, clusterAuthor, type ControllerMessage } from '../contract/messages.ts';
 import { targetIncarnation, nodeState } from '../status/node-state.ts';
 import { AttributeDampening, dampenedMax } from './attribute-dampening.ts';
@@ -40,7 +39,6 @@ export const requestsMax = 1000;
 export class ClientRequests {
   readonly #options: CrmOptions;
   readonly #context: CrmContext;
-  readonly #commonFeatureSet: () => number;
   /** Pending requests, by the id of their message. */
   readonly #waiting = new Map<number, Waiting>();
 
@@ -55,8 +53,7 @@ export class ClientRequests {
   readonly #fencings = new Set<string>();
   readonly dampening: AttributeDampening;
 
-  constructor(options: CrmOptions, context: CrmContext, commonFeatureSet: () => number) {
-    this.#commonFeatureSet = commonFeatureSet;
+  constructor(options: CrmOptions, context: CrmContext) {
     this.#options = options;
     this.#context = context;
     this.dampening = new AttributeDampening(context);
@@ -287,7 +284,7 @@ export class ClientRequests {
       user,
       at: Math.floor(this.#options.wallClock() / 1000),
       ...(command === undefined ? {} : { command }),
-      ...(origin !== undefined && this.#commonFeatureSet() >= storesOrigins && { origin }),
+      ...(origin !== undefined && { origin }),
       ...(ifEpoch === undefined ? {} : { ifEpoch }),
     };
     this.#post(requestId, message);
@@ -308,11 +305,6 @@ export class ClientRequests {
   }
 
   #stopCluster(requestId: string, node: string): void {
-    if (this.#commonFeatureSet() < stopsWholeCluster) {
-      const message =
-        'a member runs an older release, and would take over the resources instead of stopping; finish the upgrade, or run systole cluster stop on each node';
-      return this.#refuse(requestId, 'refused', message);
-    }
     const values = { [clusterStopAttribute]: String(Math.floor(this.#options.wallClock() / 1000)) };
     this.#post(requestId, { type: 'attributes', node, values });
   }

@@ -56,8 +56,6 @@ interface Absence {
 export interface FencingGraceParts {
   readonly options: Pick<CrmOptions, 'self' | 'watchdogMs'>;
   readonly context: CrmContext;
-  /** Whether all members run a release that supports the grace period. */
-  readonly isSupported: () => boolean;
   readonly isDc: () => boolean;
 }
 
@@ -113,7 +111,7 @@ export class FencingGrace {
       .filter(({ isRemote }) => !isRemote)
       .map(({ node, since, until }) => ({ since, until, reason: `${node} may only be paused` }));
     const since = this.#voteLostAt;
-    if (since !== undefined && this.#parts.isSupported())
+    if (since !== undefined)
       waits.push({ since, until: later(since, fencingGraceMs(configuration)), reason: 'quorum may return' });
     const { watchdogMs = 0 } = options;
     const limitMs = watchdogMs === 0 ? Infinity : Math.floor(watchdogMs / 2);
@@ -235,7 +233,7 @@ export class FencingGrace {
 
   /** With watchdog fencing, a node that has been silent for `fencing-watchdog-timeout` is known to be dead. */
   #graceMs(cib: Cib, state: NodeState): number {
-    const graceMs = this.#parts.isSupported() ? fencingGraceMs(cib.configuration) : 0;
+    const graceMs = fencingGraceMs(cib.configuration);
     if (graceMs === 0 || state.isRemote === true || reportedWatchdogMs(state) === 0) return graceMs;
     const resetMs = watchdogTimeoutMs(cib.configuration, this.#parts.options.watchdogMs);
     return resetMs === 0 ? graceMs : Math.min(graceMs, resetMs);
@@ -253,8 +251,8 @@ export class FencingGrace {
 
   /** Updates the nodes whose power state is polled. Only the DC polls. */
   #watchPower(): void {
-    const { isDc, isSupported, context } = this.#parts;
-    const targets = isDc() && isSupported() ? this.periods.map(({ node }) => node) : [];
+    const { isDc, context } = this.#parts;
+    const targets = isDc() ? this.periods.map(({ node }) => node) : [];
     if (targets.join(' ') === this.#watched) return;
     this.#watched = targets.join(' ');
     context.emit({ type: 'watchPower', targets });

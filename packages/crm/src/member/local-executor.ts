@@ -7,7 +7,6 @@
 import { mustRunOnce, recoveryClass } from '@systole/cib';
 import type { CrmOptions, RemoteCommand } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
-import { repeatsMigrations } from '../contract/feature-set.ts';
 import type { Perform } from '../contract/messages.ts';
 import { agentName } from '../contract/transition-action.ts';
 import { isAnyNodeLost } from '../status/conflicting-starts.ts';
@@ -26,7 +25,6 @@ interface Dependencies {
   readonly quorum: LocalQuorum;
   readonly localState: LocalNodeState;
   readonly gracefulLeave: GracefulLeave;
-  readonly commonFeatureSet: () => number;
   /** Called for a command to a remote node that no member holds, and that therefore will never have a result. */
   readonly undeliverable: (operationId: string) => void;
 }
@@ -82,7 +80,6 @@ export class LocalExecutor {
    * delivered before its next command.
    */
   repeatMigrations(target: string): void {
-    if (this.#deps.commonFeatureSet() < repeatsMigrations) return;
     for (const order of this.#migrationCommands.towards(target, this.#context.cib()))
       this.#context.post({ ...order, type: 'migrating' });
   }

@@ -2,14 +2,12 @@
 import { type Cib, failCountName, lastFailureName } from '@systole/cib';
 import type { CrmInput, CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
-import { connectsRemoteNodes } from '../contract/feature-set.ts';
 import { report } from '../contract/reports.ts';
 import { nodeState, transientAttributes } from '../status/node-state.ts';
-import { disconnectedNodes, unknownRemotes } from '../status/remote-nodes.ts';
+import { disconnectedNodes } from '../status/remote-nodes.ts';
 
 interface Dependencies {
   readonly options: CrmOptions;
-  readonly commonFeatureSet: () => number;
   /** Called when the outstanding results from a remote node will never arrive. */
   readonly disconnected: (node: string) => void;
 }
@@ -17,26 +15,10 @@ interface Dependencies {
 export class RemoteConnections {
   readonly #context: CrmContext;
   readonly #deps: Dependencies;
-  /** The common feature set when this node last had quorum. */
-  #lastFeatureSet = connectsRemoteNodes;
 
   constructor(context: CrmContext, deps: Dependencies) {
     this.#context = context;
     this.#deps = deps;
-  }
-
-  /**
-   * Registers the configured remote nodes once an upgrade is complete. Older DCs never connected to them, so they are
-   * not lost, and must not be fenced for being unreachable.
-   */
-  registerAfterUpgrade(dc: string | undefined): void {
-    if (this.#context.quorum() !== 'held' || !this.#context.isAgreed()) return;
-    const before = this.#lastFeatureSet;
-    this.#lastFeatureSet = this.#deps.commonFeatureSet();
-    if (dc !== this.#deps.options.self || before >= connectsRemoteNodes || this.#lastFeatureSet < connectsRemoteNodes)
-      return;
-    const nodes = unknownRemotes(this.#context.cib());
-    if (nodes.length > 0) this.#context.post({ type: 'newRemotes', nodes });
   }
 
   /** Stops waiting for results from remote nodes that have lost or changed their holder. */

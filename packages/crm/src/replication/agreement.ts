@@ -12,6 +12,7 @@
  * member with a CIB joins, or an operator forces the cluster to proceed.
  */
 import { type CibVersion, compareVersions, formatVersion, type Replica, type ReplicaState } from '@systole/cib';
+import { migrateHistory } from '@systole/cib/migrations';
 import type { QueueUsage } from '@systole/kernel';
 import { reconciled } from './apply-message.ts';
 import type { CrmInput, CrmOptions, LastCommit } from '../contract/contract.ts';
@@ -19,11 +20,12 @@ import type { CrmContext } from '../contract/crm-context.ts';
 import type { ControllerMessage, Hello, Position, SupersededMessage, StatePart } from '../contract/messages.ts';
 import { compareRanks, type Rank, rankIn } from '../contract/rank.ts';
 import { report } from '../contract/reports.ts';
-import { featureSet, keepsSupersededConfigurations, sendsStateInParts } from '../contract/feature-set.ts';
+import { featureSet } from '../contract/feature-set.ts';
 import { gaveWay, wasInterrupted } from './superseded.ts';
 import type { MessageQueue } from './message-queue.ts';
 import type { LocalNodeState } from '../member/local-node-state.ts';
 import { newestCibHolderOf, dcOf, losersOf, offerOf } from './newest-cib-and-dc.ts';
+import { type OutdatedMembers, outdatedMembers } from './outdated-members.ts';
 import { type Ranking, rankingAfter, rankingAtStart, type RankingEvent, rankOfChange } from './ranking.ts';
 import { joinState, splitState } from './state-parts.ts';
 import { candidates, type View } from './view.ts';
@@ -132,6 +134,12 @@ export class Agreement {
     return `${summary}, and no member has a copy: start a node that has one, or run "systole quorum force" to continue with ${rest}`;
   }
 
+  /** Set if a member is older than the previous release. */
+  get outdated(): OutdatedMembers | undefined {
+    const view = this.#view;
+    return view === undefined || view.hellos.size < view.members.length ? undefined : outdatedMembers(candidates(view));
+  }
+
   /** Lets the members proceed with whatever CIB they have. The others learn of it from the next view's `hello`. */
   acceptLoss(): void {
     this.#isForced = true;
@@ -209,7 +217,15 @@ export class Agreement {
     if (!view.members.every(({ name }) => view.hellos.has(name))) return;
     this.#features = new Map([...view.hellos].map(([name, member]) => [name, member.featureSet]));
     const { options, replica, messageQueue } = this.#parts;
-    const { loss } = this;
+    const { loss, outdated } = this;
+    if (outdated !== undefined) {
+      const { nodes, text, response } = outdated;
+      this.#parts.context.emit(report('error', 'node.outdated', text, { nodes }));
+      for (const { name: node, incarnation } of view.members)
+        if (response === 'exclude' && nodes.includes(node))
+          this.#parts.context.emit({ type: 'outdated', node, incarnation });
+      if (response !== 'leave') return;
+    }
     if (loss !== undefined) {
       this.#parts.context.emit(report('error', 'cib.lost', loss, {}));
       return;
@@ -221,14 +237,7 @@ export class Agreement {
 
   /** Handles the rejection of this node's `state` for exceeding the message size limit. */
   stateTooLarge(): void {
-    const { context, replica, messageQueue } = this.#parts;
-    if (this.commonFeatureSet >= sendsStateInParts) {
-      for (const part of splitState(replica.state)) messageQueue.post(part, true);
-      return;
-    }
-    const text =
-      'the CIB is too large for one message, and a member of an earlier release cannot receive it in parts: upgrade or stop that member';
-    context.emit(report('error', 'cib.tooLarge', text, {}));
+    for (const part of splitState(this.#parts.replica.state)) this.#parts.messageQueue.post(part, true);
   }
 
   statePartDelivered(from: string, { index, count, text }: StatePart): void {
@@ -243,11 +252,13 @@ export class Agreement {
   }
 
   /** Adopts the newest CIB. All members do so, including the one that sent it. */
-  stateDelivered(from: string, { replica: theirs }: Extract<ControllerMessage, { type: 'state' }>): void {
+  stateDelivered(from: string, { replica: sent }: Extract<ControllerMessage, { type: 'state' }>): void {
     const view = this.#view;
     if (view === undefined || view.agreedAt !== undefined) return;
     const heard = candidates(view);
     if (heard.length < view.members.length || newestCibHolderOf(heard).name !== from) return;
+    if (this.outdated?.response === 'exclude') return;
+    const theirs = migrateHistory(sent);
     const { options, replica, localState, replaced, agreed } = this.#parts;
     const before = replica.cib;
     localState.remember(before);
@@ -296,7 +307,7 @@ export class Agreement {
   /** Broadcasts the superseded configuration, so that it is kept in the history of earlier configurations. */
   #keep(lost: SupersededMessage): void {
     this.#parts.context.emit(report('warn', 'cib.gaveWay', `split brain: this node had ${lost.what}`, {}));
-    if (this.commonFeatureSet >= keepsSupersededConfigurations) this.#parts.messageQueue.post(lost);
+    this.#parts.messageQueue.post(lost);
   }
 
   /** Marks the view as agreed, and returns its DC. */

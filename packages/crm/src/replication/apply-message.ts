@@ -6,19 +6,6 @@
 import { afterStatusChange, applyChange, type Cib, type Conflict, isRemoteAgent } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
 import type { Attributes, Cleaned, ControllerMessage, Perform, Position, Relayed } from '../contract/messages.ts';
-import {
-  featureSet,
-  fencesRemovedNodes,
-  keepsMigrationsOpen,
-  keepsShutdownLocks,
-  knowsBundles,
-  notesArrivals,
-  recordsFencingFailures,
-  recordsPendingStops,
-  repeatsMigrations,
-  reportsWatchdogs,
-  tracksRenamedMachines,
-} from '../contract/feature-set.ts';
 import { clusterStopTime, withAllShuttingDown } from '../status/cluster-stop.ts';
 import { withFencingFailure, withJoinedFailures } from '../status/fencing-failures.ts';
 import { withLeaseExpired } from '../status/leases.ts';
@@ -54,12 +41,11 @@ import {
   withKeptAttributes,
   withMachine,
   withMaintenance,
-  withNeverConnected,
   withObeyed,
   withoutHolder,
   withTerm,
 } from '../status/remote-nodes.ts';
-import { withCurrentMachines, withoutAbandonedNodes } from '../status/removed-nodes.ts';
+import { withCurrentMachines } from '../status/removed-nodes.ts';
 import {
   failureAttributes,
   isStart,
@@ -92,26 +78,23 @@ export interface Applied {
 type Outcome = Result<Applied, readonly Conflict[]>;
 
 /**
- * Fails only for a `change` that conflicts, in which case nothing is modified. `features` is the feature set common to
- * all members, and `position` the message's position in the total order.
+ * Fails only for a `change` that conflicts, in which case nothing is modified. `position` is the message's position in the total order.
  */
 export function applyMessage(
   cib: Cib,
   from: string,
   message: ControllerMessage,
-  features = featureSet,
   position: Position = { view: 0, sequence: 0 },
 ): Outcome {
-  const result = effectOf(cib, from, message, features, position);
-  if (!result.ok || features < keepsMigrationsOpen) return result;
-  const { cib: after, arrivals } = withOpenMigrations(cib, result.value.cib, features);
-  const locked = features >= keepsShutdownLocks ? withShutdownLocks(cib, after, message) : after;
+  const result = effectOf(cib, from, message, position);
+  if (!result.ok) return result;
+  const { cib: after, arrivals } = withOpenMigrations(cib, result.value.cib);
+  const locked = withShutdownLocks(cib, after, message);
   const forgotten = [...result.value.forgotten, ...arrivals];
   return ok({ cib: after === cib ? counted(cib, locked) : locked, arrivals, forgotten });
 }
 
-function effectOf(cib: Cib, from: string, message: ControllerMessage, features: number, position: Position): Outcome {
-  const keepsOpen = features >= keepsMigrationsOpen;
+function effectOf(cib: Cib, from: string, message: ControllerMessage, position: Position): Outcome {
   switch (message.type) {
     case 'change': {
       if (message.ifEpoch !== undefined && message.ifEpoch !== cib.version.epoch) {
@@ -119,39 +102,33 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, features: 
       }
       const applied = applyChange(cib, message.change);
       if (!applied.ok) return applied;
-      const after =
-        features >= tracksRenamedMachines ? withCurrentMachines(applied.value, cib.configuration) : applied.value;
+      const after = withCurrentMachines(applied.value, cib.configuration);
       return ok({ cib: after, forgotten: [], arrivals: [] });
     }
     case 'join': {
-      const { watchdogMs: _unknown, ...inner } = message;
-      const member = joined(cib, { name: from, ...(features >= reportsWatchdogs ? message : inner) });
-      const after = features >= recordsFencingFailures ? withJoinedFailures(cib, member, from) : member;
-      const known = keepsOpen ? withJoinedHistory(cib, after, from) : after;
-      if (features < notesArrivals) return status(cib, known);
-      const { cib: unknown, arrivals } = withoutNotedArrivals(cib, known, from, features);
+      const member = joined(cib, { name: from, ...message });
+      const after = withJoinedFailures(cib, member, from);
+      const known = withJoinedHistory(cib, after, from);
+      const { cib: unknown, arrivals } = withoutNotedArrivals(cib, known, from);
       return ok({ cib: counted(cib, unknown), forgotten: arrivals, arrivals: [] });
     }
     case 'perform': {
-      const after = performed(cib, from, message, features, position);
-      return status(cib, features >= knowsBundles ? withMachine(after, message.action) : after);
+      const after = performed(cib, from, message, position);
+      return status(cib, withMachine(after, message.action));
     }
     case 'result': {
       const result = { node: from, ...message };
-      const entered = withResult(cib, result, features);
-      const after = features >= recordsFencingFailures ? withFencingFailure(entered, result) : entered;
-      const affects = keepsOpen && affectsState(message.record);
-      const heard = affects ? withArrivalKnown(after, from, message.resource) : after;
-      const isStarted = features >= repeatsMigrations && isStart(message.record, features) && message.hasSucceeded;
+      const entered = withResult(cib, result);
+      const after = withFencingFailure(entered, result);
+      const heard = affectsState(message.record) ? withArrivalKnown(after, from, message.resource) : after;
+      const isStarted = isStart(message.record) && message.hasSucceeded;
       const known = isStarted ? withDeparturesOver(heard, from, message.resource) : heard;
       return status(cib, isDisconnected(message) ? withoutHolder(known, from, message.resource) : known);
     }
     case 'relayed':
-      return relayed(cib, from, message, features, position);
+      return relayed(cib, from, message, position);
     case 'maintained':
       return status(cib, withMaintenance(cib, message.nodes));
-    case 'newRemotes':
-      return status(cib, withNeverConnected(cib, message.nodes));
     case 'leaseExpired':
       return status(cib, message.view === position.view ? withLeaseExpired(cib, message) : cib);
     case 'cancelled':
@@ -161,11 +138,11 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, features: 
     case 'refused':
       return status(cib, message.resource === undefined ? cib : withoutPending(cib, from, message.resource));
     case 'attributes': {
-      const stopAt = clusterStopTime(message, features);
+      const stopAt = clusterStopTime(message);
       return status(cib, stopAt === undefined ? withTheirAttributes(cib, message) : withAllShuttingDown(cib, stopAt));
     }
     case 'cleaned':
-      return cleaned(cib, message, keepsOpen);
+      return cleaned(cib, message);
     case 'fenced':
       return status(cib, message.action === 'on' || isOutlived(cib, message) ? cib : fenced(cib, message.target));
     case 'readmit':
@@ -183,27 +160,16 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, features: 
   }
 }
 
-/**
- * Applies the departures of a view change. `features` is the feature set common to the remaining members, and
- * `previousFeatures` that of the previous view.
- */
-export function applyDepartures(
-  cib: Cib,
-  departed: readonly DepartedMember[],
-  features = featureSet,
-  previousFeatures = features,
-): Applied {
-  const keepsOpen = features >= keepsMigrationsOpen;
-  const isUpgraded = previousFeatures < fencesRemovedNodes && features >= fencesRemovedNodes;
-  const upgraded = isUpgraded ? withoutAbandonedNodes(cib) : cib;
-  const after = departed.reduce((before, { name, cause }) => {
-    if (cause !== 'left') return lost(before, name);
-    const left = leftCleanly(before, name);
-    return keepsOpen ? withArrivalsLeftBehind(before, left, name) : left;
-  }, upgraded);
+/** Applies the departures of a view change. */
+export function applyDepartures(cib: Cib, departed: readonly DepartedMember[]): Applied {
+  const after = departed.reduce(
+    (before, { name, cause }) =>
+      cause === 'left' ? withArrivalsLeftBehind(before, leftCleanly(before, name), name) : lost(before, name),
+    cib,
+  );
   const left = departed.reduce((before, { name }) => withoutHolder(before, name), after);
-  const { cib: known, arrivals } = keepsOpen ? withOpenMigrations(cib, left, features) : { cib: left, arrivals: [] };
-  const locked = features >= keepsShutdownLocks ? withShutdownLocks(cib, known) : known;
+  const { cib: known, arrivals } = withOpenMigrations(cib, left);
+  const locked = withShutdownLocks(cib, known);
   return { cib: counted(cib, locked), arrivals, forgotten: arrivals };
 }
 
@@ -239,14 +205,13 @@ const status = (before: Cib, after: Cib): Result<Applied, never> =>
 const counted = (before: Cib, after: Cib): Cib =>
   after === before ? before : { ...after, version: afterStatusChange(before.version) };
 
-function performed(cib: Cib, from: string, message: Perform, features: number, position: Position): Cib {
+function performed(cib: Cib, from: string, message: Perform, position: Position): Cib {
   const { to, transitionKey, action } = message;
   const operation = pendingOperationOf(action, to, transitionKey);
   if (operation === undefined) return cib;
   // No member can execute the command.
   if (nodeState(cib, to)?.isRemote === true && holderOf(cib, to) === undefined) return cib;
-  const pending = features >= keepsMigrationsOpen ? { ...operation, orderedBy: from } : operation;
-  return withPending(withTerm(cib, to, action, position), pending, features >= recordsPendingStops);
+  return withPending(withTerm(cib, to, action, position), { ...operation, orderedBy: from });
 }
 
 /** Whether the result reports that a remote connection was closed or lost. */
@@ -263,13 +228,13 @@ export function unappliedMessages(cib: Cib, from: string, message: Relayed): rea
   return [...missed.filter((one) => one.number > heard).map((one) => one.message), ...(isNew ? [inner] : [])];
 }
 
-function relayed(cib: Cib, from: string, message: Relayed, features: number, position: Position): Outcome {
+function relayed(cib: Cib, from: string, message: Relayed, position: Position): Outcome {
   const { node, number } = message;
   const forgotten: Forgettable[] = [];
   let after = cib;
   for (const one of unappliedMessages(cib, from, message)) {
-    const inner = one.type === 'join' && features >= knowsBundles ? withKeptAttributes(after, node, one) : one;
-    const result = effectOf(after, node, inner, features, position);
+    const inner = one.type === 'join' ? withKeptAttributes(after, node, one) : one;
+    const result = effectOf(after, node, inner, position);
     if (!result.ok) return result;
     const before = nodeState(after, node);
     after = one.type === 'join' ? withObeyed(result.value.cib, message, before) : result.value.cib;
@@ -290,7 +255,7 @@ function withTheirAttributes(cib: Cib, { node, values, failuresOf }: Attributes)
  * Clears failures or a resource's whole history, so that it is probed again. An absent node cannot be probed, so the
  * history of anything that may be running there is kept. Otherwise it would be started a second time.
  */
-function cleaned(cib: Cib, message: Cleaned, keepsOpen: boolean): Result<Applied, never> {
+function cleaned(cib: Cib, message: Cleaned): Result<Applied, never> {
   const forgotten: Forgettable[] = [];
   const fate = message.isGivenAway === true ? ({ isGivenAway: true } as const) : {};
   let after = cib;
@@ -305,7 +270,7 @@ function cleaned(cib: Cib, message: Cleaned, keepsOpen: boolean): Result<Applied
     for (const history of state.history) {
       const { id, operations } = history;
       if (state.inCluster !== 'true' && mayRun(history)) continue;
-      if (keepsOpen && isSending(state, history)) continue;
+      if (isSending(state, history)) continue;
       const isMeant =
         message.resource === undefined || id === message.resource || id.startsWith(`${message.resource}:`);
       const hasFailed = failed.has(id) || operations.some((record) => record.id === lastFailureId(id));

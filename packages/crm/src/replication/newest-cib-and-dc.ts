@@ -10,7 +10,6 @@
  * is not acted on.
  */
 import { compareEpochs } from '@systole/cib';
-import { ranksRemainingRecords, ranksTerms } from '../contract/feature-set.ts';
 import type { CibAge } from '../contract/messages.ts';
 import { compareRanks } from '../contract/rank.ts';
 
@@ -25,16 +24,12 @@ export interface Candidate extends CibAge {
 
 /** The member with the newest CIB. `candidates` must be non-empty and in rank order; ties go to the earlier one. */
 export function newestCibHolderOf(candidates: readonly Candidate[]): Candidate {
-  // All members must choose alike, so they use the order of the oldest release among them.
-  const features = Math.min(...candidates.map(({ featureSet }) => featureSet));
   return candidates.reduce((best, candidate) => {
     const [ours, theirs] = [offerOf(candidate), offerOf(best)];
-    const byCondition = conditionOf(candidate) - conditionOf(best);
     const order =
-      (features < ranksRemainingRecords ? byCondition : 0) ||
-      (features < ranksTerms ? ours.lineage - theirs.lineage : compareRanks(ours, theirs)) ||
+      compareRanks(ours, theirs) ||
       compareEpochs(ours.version, theirs.version) ||
-      byCondition ||
+      conditionOf(candidate) - conditionOf(best) ||
       ours.version.updates - theirs.version.updates;
     return order > 0 ? candidate : best;
   });

@@ -11,7 +11,6 @@ import { resilienceAttribute } from './resilience-attribute.ts';
 import { nodeState, transientAttributes } from './node-state.ts';
 import { outageEvents } from './outages.ts';
 import { repeatsKnownFailure } from './retries.ts';
-import { featureSet, knowsRetries } from '../contract/feature-set.ts';
 
 /**
  * Two partitions may use the same positions, but never share a member, so the id includes the sender or the departed
@@ -54,14 +53,9 @@ interface Delivery {
  * `parts` is one delivery, or the remote node's messages that it relays, which share its position. `before` and `after`
  * are the CIB without and with all of them.
  */
-export function alertEvents(
-  parts: readonly Delivery[],
-  before: Cib,
-  after: Cib,
-  features = featureSet,
-): readonly AlertEvent[] {
+export function alertEvents(parts: readonly Delivery[], before: Cib, after: Cib): readonly AlertEvent[] {
   const isRetry = ({ from, message }: Delivery): boolean =>
-    features >= knowsRetries && message.type === 'result' && repeatsKnownFailure(before, { ...message, node: from });
+    message.type === 'result' && repeatsKnownFailure(before, { ...message, node: from });
   const events = parts.flatMap((part, index) => (isRetry(part) ? [] : eventsOf(part, index, before, after)));
   // Every part sees the same changed attributes.
   return [...new Map(events.map((event) => [event.id, event])).values()];

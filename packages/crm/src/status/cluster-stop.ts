@@ -3,13 +3,12 @@
  * to a node that is about to follow. The request itself is not stored, and cannot affect a node that joins later.
  */
 import { type Cib, clusterStopAttribute, type NodeState } from '@systole/cib';
-import { stopsWholeCluster } from '../contract/feature-set.ts';
 import type { Attributes } from '../contract/messages.ts';
 import { transientAttributes, withAttributes } from './node-state.ts';
 
 /** The time of the request in seconds since the Unix epoch, or undefined if the message does not stop the cluster. */
-export const clusterStopTime = ({ values }: Attributes, features: number): string | undefined =>
-  features >= stopsWholeCluster ? (values[clusterStopAttribute] ?? undefined) : undefined;
+export const clusterStopTime = ({ values }: Attributes): string | undefined =>
+  values[clusterStopAttribute] ?? undefined;
 
 export const withAllShuttingDown = (cib: Cib, shutdown: string): Cib =>
   membersOf(cib).reduce((after, { id, name = id }) => withAttributes(after, name, { shutdown }), cib);

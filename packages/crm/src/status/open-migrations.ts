@@ -13,9 +13,7 @@
  * While the source is a member and is migrating, results from the target are ignored, because the resource may arrive
  * at any moment. A cleanup does not remove the migration either.
  */
-import type { Cib, NodeState, OperationRecord, ResourceHistory } from '@systole/cib';
-import { notesArrivals, reprobesOnJoin } from '../contract/feature-set.ts';
-import { replicatedOption } from '../contract/replicated-options.ts';
+import { clusterOption, type Cib, type NodeState, type OperationRecord, type ResourceHistory } from '@systole/cib';
 import { isPending, mayRun, newestOf, runsNothing } from './may-run.ts';
 import { editNodeState, isLost, nodeState } from './node-state.ts';
 import { lastFailureId, withoutRecords } from './operations.ts';
@@ -187,13 +185,13 @@ interface Outdated {
  * recorded as arrived while it was absent. A remote node can also outlive all members, and with them every record of a
  * migration, so its word that a resource is stopped counts only if the cluster remembers the same resource there.
  */
-export function withoutNotedArrivals(before: Cib, joined: Cib, node: string, features: number): Outdated {
+export function withoutNotedArrivals(before: Cib, joined: Cib, node: string): Outdated {
   const known = nodeState(before, node);
-  const isDoubted = known?.isRemote === true && features >= reprobesOnJoin;
+  const isDoubted = known?.isRemote === true;
   const mayHaveArrived = ({ id, operations }: ResourceHistory): boolean =>
     known?.history.find((one) => one.id === id)?.operations.some(isNotedArrival) ??
     (isDoubted && !operations.some((record) => isPending(record) || isOpen(record) || record.id === lastFailureId(id)));
-  const wasLost = known !== undefined && isLost(known) && features >= reprobesOnJoin;
+  const wasLost = known !== undefined && isLost(known);
   const arrivals = (nodeState(joined, node)?.history ?? [])
     .filter((entry) => !mayRun(entry) && (mayHaveArrived(entry) || (wasLost && isAbandoned(before, entry.id, node))))
     .map(({ id }) => ({ resource: id, node }));
@@ -217,8 +215,7 @@ interface LostMigration extends Arrival {
 }
 
 /** Returns `after` without the records that a migration lost since `before` has invalidated. */
-export function withOpenMigrations(before: Cib, after: Cib, features: number): Outdated {
-  const isNoted = features >= notesArrivals;
+export function withOpenMigrations(before: Cib, after: Cib): Outdated {
   if (before.status.nodes === after.status.nodes) return { cib: after, arrivals: [] };
   const arrivals: LostMigration[] = [];
   for (const [index, state] of before.status.nodes.entries()) {
@@ -226,17 +223,16 @@ export function withOpenMigrations(before: Cib, after: Cib, features: number): O
     if (after.status.nodes[index] === state) continue;
     const updated = nodeState(after, state.name ?? state.id);
     const isUnread =
-      isNoted &&
       updated !== undefined &&
       isLost(updated) &&
       !isLost(state) &&
-      !replicatedOption(after, 'fencing-enabled', features);
+      !clusterOption(after.configuration, 'fencing-enabled');
     const now = isUnread ? stillSending(updated) : updated;
     for (const [position, entry] of state.history.entries())
       if (now?.history[position] !== entry) arrivals.push(...lostArrivals(entry, now));
   }
   if (arrivals.length === 0) return { cib: after, arrivals };
-  const away = isNoted ? arrivals.filter((one) => needsNote(nodeState(after, one.node), one)) : [];
+  const away = arrivals.filter((one) => needsNote(nodeState(after, one.node), one));
   const unknown = arrivals
     .filter((one) => !away.includes(one) && canForget(nodeState(after, one.node), one.resource))
     .map(({ resource, node }) => ({ resource, node }));
@@ -246,7 +242,7 @@ export function withOpenMigrations(before: Cib, after: Cib, features: number): O
   );
   const cib = unknown.reduce((left, { node, resource }) => withoutKnown(left, node, resource), noted);
   // The resource may have migrated onwards from there, and that record has now been removed too.
-  const further = withOpenMigrations(after, cib, features);
+  const further = withOpenMigrations(after, cib);
   return { cib: further.cib, arrivals: [...unknown, ...further.arrivals] };
 }
 

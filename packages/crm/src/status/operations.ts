@@ -9,6 +9,7 @@
 import {
   type AgentName,
   type Cib,
+  clusterOption,
   failCountName,
   formatScore,
   healingNotes,
@@ -22,8 +23,6 @@ import {
   type ResourceHistory,
   resourceIdOf,
 } from '@systole/cib';
-import { featureSet, keepsMigrationsOpen, knowsReloads, knowsRetries } from '../contract/feature-set.ts';
-import { replicatedOption } from '../contract/replicated-options.ts';
 import type { TransitionAction } from '@systole/pe';
 import { agentName, historyName } from '../contract/transition-action.ts';
 import { editNodeState, nodeState, transientAttributes, withAttributes } from './node-state.ts';
@@ -80,14 +79,8 @@ export const mayActivate = (operation: string): boolean => makesActive.has(opera
 export const changesState = (operation: string): boolean =>
   mayActivate(operation) || operation === 'stop' || operation === 'demote';
 
-/**
- * `recordsStops` is false while a member runs an older release, which records only activating operations and no digest.
- */
-export function withPending(cib: Cib, pending: PendingOperation, recordsStops = true): Cib {
-  if (recordsStops) return changesState(pending.operation) ? withPendingRecord(cib, pending) : cib;
-  const { digest: _digest, ...earlier } = pending;
-  return mayActivate(pending.operation) ? withPendingRecord(cib, earlier) : cib;
-}
+export const withPending = (cib: Cib, pending: PendingOperation): Cib =>
+  changesState(pending.operation) ? withPendingRecord(cib, pending) : cib;
 
 export function withPendingRecord(cib: Cib, pending: PendingOperation): Cib {
   const { node, resource, agent, operation, key, transitionKey, migrateSource, migrateTarget, orderedBy } = pending;
@@ -124,18 +117,17 @@ export const affectsState = ({ operation, status }: OperationRecord): boolean =>
 
 /**
  * Records a result, and counts it if it is a failure. The result ends any pending operation, unless it comes from a
- * recurring monitor, which may report after the next command. `features` is the feature set common to all members.
+ * recurring monitor, which may report after the next command.
  */
-export function withResult(cib: Cib, result: ResultOnNode, features = featureSet): Cib {
-  const knowsMigrations = features >= keepsMigrationsOpen;
+export function withResult(cib: Cib, result: ResultOnNode): Cib {
   const { node, resource, agent, record, alsoChanged, removed, hasSucceeded } = result;
   const isKept = affectsState(record);
   const after = editHistory(cib, node, { id: resource, agent }, (records) => {
-    const gone = new Set(knowsMigrations && record.intervalMs > 0 ? removed : [...removed, pendingId(resource)]);
+    const gone = new Set(record.intervalMs > 0 ? removed : [...removed, pendingId(resource)]);
     const left = records.filter(({ id }) => !gone.has(id));
     return isKept ? [record, ...alsoChanged].reduce(withRecord, left) : alsoChanged.reduce(withRecord, left);
   });
-  return hasSucceeded || !isKept ? after : withFailure(after, result, features);
+  return hasSucceeded || !isKept ? after : withFailure(after, result);
 }
 
 /** Removes records of a resource, or (without `records`) all of its history on the node. */
@@ -194,26 +186,25 @@ function withRecord(records: readonly OperationRecord[], record: OperationRecord
 }
 
 /** Whether the record is that of a real start, and not of a reload. */
-export const isStart = (record: OperationRecord, features: number): boolean =>
-  record.operation === 'start' && !(features >= knowsReloads && isReloadRecord(record));
+export const isStart = (record: OperationRecord): boolean => record.operation === 'start' && !isReloadRecord(record);
 
 /**
  * Counts a failure in the node's attributes. A failed stop counts INFINITY, and so does a failed start with
  * `start-failure-is-fatal`. Recurring monitors, promote, demote, reloads, migrations and `markFailed` count 1. Probes do not
  * count.
  */
-function withFailure(cib: Cib, { node, resource, record }: ResultOnNode, features: number): Cib {
+function withFailure(cib: Cib, { node, resource, record }: ResultOnNode): Cib {
   const { operation, intervalMs } = record;
   const isFatal =
-    operation === 'stop' || (isStart(record, features) && replicatedOption(cib, 'start-failure-is-fatal', features));
-  const isMigration = features >= keepsMigrationsOpen && (operation === 'migrate_to' || operation === 'migrate_from');
+    operation === 'stop' || (isStart(record) && clusterOption(cib.configuration, 'start-failure-is-fatal'));
+  const isMigration = operation === 'migrate_to' || operation === 'migrate_from';
   const counts =
     isFatal || isMigration || intervalMs > 0 || ['start', 'promote', 'demote', 'asyncmon'].includes(operation);
   if (!counts) return cib;
   const valueOf = (name: string): number => parseScore(transientAttributes(nodeState(cib, node)).get(name) ?? '0') ?? 0;
   const before = valueOf(failCountName(resource, operation, intervalMs));
   const retries = lastFailureName(resource, healingNotes.retries, 0);
-  const isRetry = features >= knowsRetries && isStart(record, features) && before >= INFINITY;
+  const isRetry = isStart(record) && before >= INFINITY;
   const count = isFatal ? INFINITY : Math.min(INFINITY, before + 1);
   return withAttributes(cib, node, {
     [failCountName(resource, operation, intervalMs)]: formatScore(count),

@@ -173,13 +173,13 @@ export function withNewRemoteNodes(cib: Cib, before: Cib): Cib {
 }
 
 /** The configured remote nodes that have no entry in the status. */
-export const unknownRemotes = (cib: Cib): readonly string[] =>
+const unknownRemotes = (cib: Cib): readonly string[] =>
   connectedNodes(cib.configuration).flatMap(({ kind, name }) =>
     kind === 'remote' && nodeState(cib, name) === undefined ? [name] : [],
   );
 
 /** Marks the nodes as down, unless the status has gained an entry for them in the meantime. */
-export const withNeverConnected = (cib: Cib, names: readonly string[]): Cib =>
+const withNeverConnected = (cib: Cib, names: readonly string[]): Cib =>
   names.reduce(
     (after, name) =>
       nodeState(after, name) === undefined

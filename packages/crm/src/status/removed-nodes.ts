@@ -4,7 +4,7 @@
  */
 import { type Cib, clusterOption, type Configuration, machineName, nodesOutside, type NodeState } from '@systole/cib';
 import { mayRun } from './may-run.ts';
-import { editNodeState, fenced } from './node-state.ts';
+import { editNodeState } from './node-state.ts';
 
 const definitionsByResources = new WeakMap<Configuration['resources'], ReadonlyMap<string, string>>();
 
@@ -49,14 +49,3 @@ export function withCurrentMachines(cib: Cib, previous: Configuration): Cib {
 
 export const removedNodes = (cib: Cib): readonly NodeState[] =>
   cib.status.nodes.filter((state) => state.isRemote === true && !isConfigured(cib, state) && isOccupied(cib, state));
-
-/**
- * Release 0.4.0 abandoned a removed remote node once no member had a record of its connection, and started its resources
- * elsewhere. Marks those nodes as down, so that an upgrade does not stop the resources again.
- */
-export function withoutAbandonedNodes(cib: Cib): Cib {
-  const recorded = new Set(cib.status.nodes.flatMap(({ history }) => history.map(({ id }) => id)));
-  return removedNodes(cib)
-    .flatMap(({ id, name = id, other }) => (other?.[machineName] === undefined && !recorded.has(name) ? name : []))
-    .reduce(fenced, cib);
-}

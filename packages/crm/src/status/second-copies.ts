@@ -17,7 +17,7 @@ import { isPending, newestOf, runsNothing } from './may-run.ts';
 import { nodeState, transientAttributes } from './node-state.ts';
 
 const prefix = '#ran-twice-';
-/** A separate attribute, because earlier releases read every word of a note as a node. It applies to the note of the same time. */
+/** A separate attribute, because every word of a note is a node. It applies to the note of the same time. */
 const originPrefix = '#second-copy-origin-';
 const separator = ' | ';
 

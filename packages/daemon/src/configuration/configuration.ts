@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { hostname } from 'node:os';
 import type { ConsoleCeiling, ConsoleSettings, FileSettings, ListenAddress } from '@systole/api';
+import { migrateWatchdogTimeout } from '@systole/cib/migrations';
 import { defined, type Result } from '@systole/kernel';
 import { type Timing, timingProfiles } from '@systole/messaging';
 import { readListenAddress } from './listen-address.ts';
@@ -227,19 +228,16 @@ function siteSettings(file: File, site: NonNullable<WrittenConfiguration['site']
   };
 }
 
-/**
- * Watchdogs count whole seconds, so a bare number means seconds here, as in sbd's configuration. Files written for
- * earlier releases have milliseconds. No watchdog is set to 1000 seconds or more, which distinguishes the two.
- */
+/** Watchdogs count whole seconds, so a bare number means seconds here, as in sbd's configuration. */
 function watchdogSeconds(file: File): number | undefined {
   const { watchdog_timeout: written } = file.written;
   if (written === undefined) return undefined;
   const at = ['watchdog_timeout'];
-  const isSeconds = /^\d{1,3}$/.test(String(written));
-  const ms = isSeconds ? Number(written) * 1000 : file.duration(at, written);
+  const value = migrateWatchdogTimeout(written);
+  const ms = file.duration(at, /^\d+$/.test(String(value)) ? `${value}s` : value);
   if (ms === undefined) return undefined;
   const seconds = Math.max(1, Math.ceil(ms / 1000));
-  if (seconds * 1000 !== ms || (typeof written === 'number' && !isSeconds))
+  if (seconds * 1000 !== ms || value !== written)
     file.warn(at, `is ${written}, which is read as ${seconds} s; write ${seconds}s`);
   return seconds;
 }

@@ -45,8 +45,8 @@ export function createApp(backend: Backend): App {
     ...agentHandlers(backend),
     ...networkHandlers(backend),
     ...resilienceHandlers(backend),
-    ...postgresqlHandlers(backend),
-    ...serviceReloadHandlers(backend),
+    ...postgresqlHandlers(),
+    ...serviceReloadHandlers(),
     ...serviceHandlers,
   } satisfies Omit<Handlers, 'getHealth' | 'isResourceHere'>);
   return app;

@@ -128,7 +128,7 @@ export async function startNode(
   const { sockets, links } = preparedLinks(configuration);
   const nodeConfiguration = nodeConfigurationOf(configuration, { keys, rotation, links, places });
   const names = allNames(nodeConfiguration, restored(cib)?.state.cib ?? emptyCib);
-  const setup = messagingSetup(nodeConfiguration, names, cib?.format);
+  const setup = messagingSetup(nodeConfiguration, names);
   if (!setup.ok) throw new SystoleError('invalid', setup.error);
   const networkFile = new NetworkFile(path, configuration, {
     useLinks: (changed) => messaging.useLinks(changed),

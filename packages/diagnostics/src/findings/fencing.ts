@@ -141,7 +141,7 @@ function otherRelease(name: string, release: 'earlier' | 'later'): StatusFinding
     code: 'node.otherRelease',
     level: 'warning',
     text: isEarlier
-      ? `node ${name} is running but cannot join: its older release would start second copies of the resources on remote nodes`
+      ? `node ${name} is running but cannot join: its release is too old for this cluster`
       : `node ${name} is running a newer release that is incompatible with this node`,
     advice: `install ${isEarlier ? `this release on ${name}` : `the release of ${name} on this node`}`,
     about: { node: name },

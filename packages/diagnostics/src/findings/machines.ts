@@ -13,7 +13,7 @@ const diskAdvice: Readonly<Record<DiskState, (node: string) => string>> = {
   slow: (node) => `find the load on ${node} (iostat -x), or move the state directory to a faster disk`,
 };
 
-/** Earlier releases report only that a disk cannot store changes, usually because it is full. */
+/** Without details, a disk that cannot store changes is usually full. */
 const diskOf = ({ disk, diskProblem }: NodeRow): NodeRow['disk'] =>
   disk ?? (diskProblem === undefined ? undefined : { state: 'full', description: diskProblem });
 

@@ -9,7 +9,7 @@ import { configuredNames } from './part-names.ts';
 /** Set on a node whose replication password has been in the CIB. */
 export const exposedPasswordAttribute = (resource: string): string => `#password-exposed-${resource}`;
 
-/** Release 0.6.0 generated 48 hexadecimal digits, and stored any password in a node attribute until the standby was set up. */
+/** A password that has been in a node attribute, or has the form of those that were generated to be stored there. */
 export const isExposedPassword = (password: string, configurations: Iterable<Configuration>): boolean =>
   /^[\da-f]{48}$/.test(password) ||
   Iterator.from(configurations)
@@ -101,9 +101,8 @@ function exposedPassword(servers: readonly Server[]): readonly StatusFinding[] {
   const { resource, service } = server;
   const words = {
     text: `the replication password of ${service} may be known to anyone who could read the cluster's configuration`,
-    cause: '"postgresql setup" of release 0.6.0 stored it there, and it gives access to all data',
-    advice:
-      'when all nodes are upgraded, run on the primary: systole postgresql rotate-password (this causes no outage)',
+    cause: '"postgresql setup" once stored it there, and it gives access to all data',
+    advice: 'run on the primary: systole postgresql rotate-password (this causes no outage)',
   };
   return [finding('postgresql.passwordExposed', 'warning', { resource }, words)];
 }

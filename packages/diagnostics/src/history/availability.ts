@@ -10,7 +10,7 @@ import { recordFromEvents } from './logged-outages.ts';
 
 export interface MeasureInput {
   readonly records?: readonly AvailabilityRecord[];
-  /** Used only for the time before the first record, when the cluster ran an earlier release. */
+  /** Used only for the time before the first record. */
   readonly events: readonly EventRow[];
   readonly resources: readonly { readonly id: string }[];
   /** Unix time in milliseconds. */

@@ -6,7 +6,6 @@ import type { AvailabilityRecord, Failover, FailoverPhase, Outage, ResourceRow, 
 import { formatSpan } from '../text/time.ts';
 import { measure } from './availability.ts';
 import { silenceOf, word } from './logged-outages.ts';
-import { fieldsOf } from './older-events.ts';
 import { withoutOneSidedLosses } from './one-sided-losses.ts';
 
 const triggers: ReadonlySet<string> = new Set(['node.lost', 'resource.failed']);
@@ -37,7 +36,7 @@ export function failoversIn(
         from,
         to,
         // A summary omits what must happen next, since that has already happened.
-        cause: word(fieldsOf(first)['summary']) || first.text,
+        cause: word(first.fields['summary']) || first.text,
         phases: phasesOf(group, from, to),
         outages: totals(
           outages.filter(

@@ -6,7 +6,6 @@
 import type { EventRow, GatheredPart, TimelineRow, TransitionRow } from '@systole/api';
 import type { ResourceNames } from '@systole/api/resource-names';
 import { resourceIdOf } from '@systole/cib';
-import { fieldsOf } from './older-events.ts';
 
 export type { TimelineRow };
 
@@ -84,7 +83,7 @@ export function transitionsIn(rows: readonly TimelineRow[]): readonly Transition
   const found = new Map<string, TransitionRecord>();
   for (const row of rows) {
     const { event, at, tellers } = row;
-    const fields = fieldsOf(row);
+    const { fields } = row;
     const id = word(fields['transition']);
     if (event === 'transition.started') {
       const { transitionNumber: number, actions, cause } = fields;

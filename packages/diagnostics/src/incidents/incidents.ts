@@ -13,7 +13,7 @@ import { postponedServices, unmonitoredServices } from './unfenced-services.ts';
 import { unhealthyServices } from './unhealthy-services.ts';
 import { unreachableServices } from './unreachable-services.ts';
 
-/** Returns the incidents that the daemon reported, or derives them if it is an older release that reports none. */
+/** The incidents that the daemon reported. A report that it has not completed yet has none, so they are derived. */
 export const statusIncidents = (report: StatusReport, now: number): readonly Incident[] =>
   report.incidents ?? incidentsOf(report, now);
 

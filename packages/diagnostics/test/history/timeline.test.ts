@@ -33,8 +33,15 @@ test("reads a transition's number and reason from its fields, whatever the text 
   expect(transitionsIn(mergeTimelines([{ node: 'n2', events }]))).toMatchObject([{ number: '4', reason: 'n1 joined' }]);
 });
 
-test('keeps transitions after their DC is lost, also from the events of release 0.5.0', () => {
-  const fields = { transition: 'tr_1', outcome: 'aborted', done: 3, failed: 1, skipped: 2 };
+test('keeps transitions after their DC is lost', () => {
+  const fields = {
+    transition: 'tr_1',
+    outcome: 'aborted',
+    done: 3,
+    failed: 1,
+    skipped: 2,
+    reason: 'start of web failed',
+  };
   const [first] = transitionsIn(
     mergeTimelines([
       {
@@ -42,6 +49,7 @@ test('keeps transitions after their DC is lost, also from the events of release 
         events: [
           row(1, 100, 'transition.started', 'transition 4: 6 actions; cause: x', {
             transition: 'tr_1',
+            transitionNumber: '4',
             actions: 6,
             cause: 'x',
           }),

@@ -11,15 +11,23 @@ test('an undo of any commit of a procedure returns to the configuration before i
     ['service remove web: stopping web'],
     ['service remove web: deleting web'],
   ] as const;
+  const run = { runId: 'third', command: 'service remove web' };
+  const removal: Origin = { type: 'service', verb: 'remove', service: 'web', run };
   const rows = commits.map(([command, runId], index) => ({
     version: { adminEpoch: 0, epoch: index + 1, updates: 0 },
     at: 0,
     user: 'root',
     command,
+    ...(command.startsWith('service remove') && { origin: removal }),
     ...(runId && { procedure: { runId, command: 'service set web' } }),
   }));
   expect(rows.map((_, index) => undoEpoch(rows, index))).toEqual([0, 1, 1, 3, 4, 4]);
 });
+
+function originOf(command: string): Origin {
+  if (command.startsWith('undo to ')) return { type: 'undo', epoch: Number(command.split(' ')[2]) };
+  return command.startsWith('cibadmin') ? { type: 'cibadmin', action: 'create' } : { type: 'other' };
+}
 
 /** Each commit is `COMMAND`, `COMMAND/USER` or `COMMAND/USER/RUN`. The first has epoch 1. */
 const candidatesOf = (...commits: readonly string[]) => [
@@ -32,6 +40,7 @@ const candidatesOf = (...commits: readonly string[]) => [
         at: 0,
         user,
         command,
+        origin: originOf(command),
         ...(runId === undefined ? {} : { procedure: { runId, command: runId } }),
       };
     }),

@@ -66,16 +66,8 @@ export const timingProfiles = {
   corosync: { heartbeatMs: 500, suspectMs: 15_000, suspectMaxMs: 30_000 },
 } as const satisfies Record<string, Timing>;
 
-export const protocolRange = { min: 1, max: 3 } as const;
-
-/**
- * First protocol version that supports remote nodes; it changes nothing else. A cluster with remote nodes requires at
- * least this version. That keeps out older releases, which would start a second copy of the resources on those nodes.
- */
-export const remoteNodesProtocol = 2;
-
-/** First protocol version that supports bundles containing a primitive. Older releases would stop their containers. */
-export const bundlesProtocol = 3;
+/** Each release adds a protocol version, and keeps only that of the previous release. Older peers never share a view with it. */
+export const protocolRange = { min: 3, max: 4 } as const;
 
 /**
  * The remaining protocol timers, in milliseconds, derived from the three configured ones. `docs/design/protocol.md`

@@ -14,17 +14,6 @@ export const never = -1e12;
 /** A timestamp later than any real one, meaning "no deadline". */
 export const forever = 1e15;
 
-/** Feature bit: the node accepts datagrams marked as deferrable (`wire/packet.ts`). Older releases reject them. */
-export const supportsDeferrable = 1;
-/** Feature bit: the node initializes a new witness disk, checks witnesses periodically, and signs requests to S3. */
-export const checksWitness = 2;
-/** Feature bit: in two-node mode, a member without a vote does not end `wait_for_all`. */
-export const waitsForVoters = 4;
-/** Feature bit: the node reports lost multicast without delay, and responds to such a report by unicast at once. */
-export const answersMulticastLoss = 8;
-/** Feature bit: the node asks a quorum device on behalf of the members that have not lost data. */
-export const hidesLearners = 16;
-
 /** How many heartbeats in a row an idle node sends without reading its sockets (`heartbeat/prepared-heartbeat.ts`). */
 export const preparedBeatsMax = 3;
 /** In heartbeat intervals, more than the time between two reads of an idle node, and than the age of its echoes. */
@@ -46,8 +35,6 @@ export class EngineContext extends StepContext<EngineEffect> {
   /** The incarnation of the previous run; 0 if unknown. */
   readonly previousIncarnation: number;
   readonly startedAt: number;
-  /** Bit mask of the optional features of this release. A view's features are the intersection over its members. */
-  readonly features = supportsDeferrable | checksWitness | waitsForVoters | answersMulticastLoss | hidesLearners;
   /** When the datagram being processed reached this machine. */
   arrivedAt = never;
   /** Node ids in ascending order. A node's index is its bit in membership masks. */

@@ -18,14 +18,14 @@ import type { SavedRecord } from './contract.ts';
 /** At one view per second, the absent nodes would need eleven days to catch up. */
 export const numberAfterForce = (highest: number): number => highest + 1_000_000;
 
-/** The generation of a cluster that was never restored. Earlier releases always send it. */
+/** The generation of a cluster that was never restored. */
 const firstGeneration = 1;
 export const noGeneration = 0;
 
-/** Prefix flags. A node without a generation sends `firstGeneration`, because earlier releases accept no other. */
+/** Prefix flags. A node without a generation sends `firstGeneration`. */
 const hasNoneFlag = 2;
 const isRestoredFlag = 4;
-/** The sender's cluster was restored, and has no resources. Release 0.4.0 never sets this flag. */
+/** The sender's cluster was restored, and has no resources. */
 const isEmptyFlag = 8;
 
 export interface Generation {

@@ -174,7 +174,7 @@ export class HeartbeatSender {
     this.#toRepeat = undefined;
     if (sent === undefined || until <= this.#nextHeartbeat || !arePeersPunctual(this.#context, this.#peers))
       return undefined;
-    const remaining = sealSuccessors(this.#context, this.#outbox, sent, this.#membership.view.features);
+    const remaining = sealSuccessors(this.#context, this.#outbox, sent);
     return { remaining, until };
   }
 

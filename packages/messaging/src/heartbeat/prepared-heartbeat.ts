@@ -8,7 +8,7 @@
  * Any other engine step discards the prepared heartbeats. Their numbers are then reused, but their nonces never are.
  */
 import type { PreparedHeartbeats } from '../context/contract.ts';
-import { answersMulticastLoss, type EngineContext, preparedBeatsMax } from '../context/engine-context.ts';
+import { type EngineContext, preparedBeatsMax } from '../context/engine-context.ts';
 import type { Peers } from '../peers/peers.ts';
 import type { Outbox } from '../transport/outbox.ts';
 import type { HeartbeatFrame } from '../wire/frames.ts';
@@ -37,20 +37,15 @@ export function arePeersPunctual({ timing }: EngineContext, peers: Peers): boole
  * Builds and encrypts the successors of `sent`. They report each peer as silent for one more interval, but no longer: the
  * peer's later heartbeats have most likely arrived, and are only unread. Such a report is too old to make a peer seem
  * recently heard by the time that it is suspected.
- *
- * A node notices lost multicast only when it reads. With several prepared heartbeats, that is too late for a sender that
- * does not respond immediately.
  */
 export function sealSuccessors(
   { timing: { heartbeatMs } }: EngineContext,
   outbox: Outbox,
   sent: HeartbeatFrame,
-  viewFeatures: number,
 ): PreparedHeartbeats['remaining'] {
-  const count = (viewFeatures & answersMulticastLoss) === 0 ? 1 : preparedBeatsMax;
   const echoes = sent.echoes.map((echo) => ({ ...echo, silenceMs: Math.min(65535, echo.silenceMs + heartbeatMs) }));
   const sealed: PreparedHeartbeats['remaining'] = [];
-  for (let ahead = 1; ahead <= count; ahead++) {
+  for (let ahead = 1; ahead <= preparedBeatsMax; ahead++) {
     const wall = sent.wall === 0 ? 0 : sent.wall + ahead * heartbeatMs;
     sealed.push(outbox.sealForAll({ ...sent, number: sent.number + ahead, wall, echoes }));
   }

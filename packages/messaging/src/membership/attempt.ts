@@ -152,7 +152,6 @@ export class Attempt {
       members,
       groups: this.#groups.map(({ view, members: nodes, cut }) => ({ view, members: nodes, cut })),
       protocol: Math.min(...reports.map(({ protocolMax }) => protocolMax)),
-      features: reports.reduce((common, { features }) => (common & features) >>> 0, 0xffffffff),
       memories: reports.map(({ memory }) => memory),
       left: this.#left,
     };

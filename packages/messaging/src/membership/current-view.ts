@@ -63,7 +63,6 @@ export class CurrentView {
       tag: tagOf(number, context.self, context.incarnation, [me]),
       members: [{ ...me, previous: noView, lineage: quorum.memory.lineage }],
       protocol: context.configuration.protocol.max,
-      features: context.features,
     };
     this.order = this.#newOrder();
   }
@@ -123,7 +122,7 @@ export class CurrentView {
       lineage: frame.memories[index]?.lineage ?? 0,
     }));
     const departed = this.#departures.between(old, members, frame.left);
-    this.view = { tag: frame.attempt, members, protocol: frame.protocol, features: frame.features };
+    this.view = { tag: frame.attempt, members, protocol: frame.protocol };
     this.#reports = frame.members.map(({ node }, index) => ({ node, memory: frame.memories[index] as QuorumMemory }));
     this.active = false;
     this.sequencer = undefined;

@@ -9,7 +9,7 @@
  * DESIGN.md gives the rationale for the protocol's rules and lists the pitfalls.
  */
 import type { NodeId, QuorumMemory } from '@systole/kernel';
-import { type EngineContext, never, supportsDeferrable } from '../context/engine-context.ts';
+import { type EngineContext, never } from '../context/engine-context.ts';
 import { type FragmentSizes, fragmentSizesFor } from '../order/fragment-size.ts';
 import { FlapDamping } from './flap-damping.ts';
 import { Departures } from './departures.ts';
@@ -172,11 +172,11 @@ export class Membership {
   }
 
   /**
-   * Whether datagrams may be marked as deferrable: all members support that, and no non-member has been heard recently.
+   * Whether datagrams may be marked as deferrable: no non-member has been heard recently.
    */
   get isDeferrable(): boolean {
-    const { features, members } = this.view;
-    if (!this.active || this.frozen || members.length < 2 || (features & supportsDeferrable) === 0) return false;
+    const { members } = this.view;
+    if (!this.active || this.frozen || members.length < 2) return false;
     const { now, timing } = this.#context;
     return this.#peers.all.every(
       ({ node, incarnation, arrivedAt }) =>
@@ -405,6 +405,14 @@ export class Membership {
   }
 
   // ------------------------------------------------------------ operator requests and timers
+
+  refuseOutdated({ node, incarnation }: Identity): void {
+    const peer = this.#peers.get(node);
+    if (peer?.incarnation !== incarnation) return;
+    peer.outdatedIncarnation = incarnation;
+    peer.release = 'earlier';
+    this.scheduleEvaluation();
+  }
 
   readmit(node: NodeId): void {
     this.damping.readmit(node);

@@ -11,14 +11,7 @@
  * covers the view (`saved-record.ts`).
  */
 import type { NodeId, QuorumDecision, QuorumMemory, QuorumReport } from '@systole/kernel';
-import {
-  type EngineContext,
-  forever,
-  hidesLearners,
-  never,
-  unreadBeatsMax,
-  waitsForVoters,
-} from '../context/engine-context.ts';
+import { type EngineContext, forever, never, unreadBeatsMax } from '../context/engine-context.ts';
 import type { Peer, Peers } from '../peers/peers.ts';
 import type { EngineInput, QuorumState, StateRecord } from '../context/contract.ts';
 import type { SavedRecordTracker } from './saved-record.ts';
@@ -162,10 +155,7 @@ export class QuorumTracker {
     return !sameTag(view, this.#storedView) || this.#saved.lineage < view.number;
   }
 
-  /**
-   * The members that a device may record as holders. Empty until this node is one of them, because older releases never
-   * set `unstored`.
-   */
+  /** The members that a device may record as holders. Empty until this node is one of them. */
   storedOn({ tag, members }: View): readonly NodeId[] {
     if (this.memory.base.deviceVotes === 0 || this.isUnstored(tag)) return [];
     const hasStored = (node: NodeId): boolean => {
@@ -228,8 +218,6 @@ export class QuorumTracker {
       self: this.#context.self,
       reports: this.#reports,
       memory: this.memory,
-      anyMemberEndsWait: (this.#view.features & waitsForVoters) === 0,
-      hidesLearners: (this.#view.features & hidesLearners) !== 0,
       ...(this.#newestOn === undefined ? {} : { newestOn: this.#newestOn }),
     };
     const decision = this.#context.policy.decide({ ...input, deviceGranted: this.#deviceGranted });

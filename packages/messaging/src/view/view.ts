@@ -31,8 +31,6 @@ export interface View {
   readonly members: readonly Member[];
   /** The protocol version used in this view: the highest that all members support. */
   readonly protocol: number;
-  /** Bit mask of the optional features that all members support. */
-  readonly features: number;
 }
 
 export interface Address {

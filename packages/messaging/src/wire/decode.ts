@@ -119,8 +119,8 @@ function readReport(from: ByteReader): Report {
     durable: from.u32(),
     protocolMin: from.u8(),
     protocolMax: from.u8(),
-    features: from.u32(),
   };
+  from.u32(); // feature bits
   const [memory, ...more] = readMemories(from);
   if (memory === undefined || more.length > 0) from.failed = true;
   return { ...report, memory: memory as Report['memory'] };
@@ -137,11 +137,11 @@ function readInstallation(from: ByteReader): Frame {
   const members = readIdentities(from);
   const groups = from.list(from.u8(), 15, () => readGroup(from));
   const protocol = from.u8();
-  const features = from.u32();
+  from.u32(); // feature bits
   const memories = readMemories(from);
   if (memories.length !== members.length) from.failed = true;
-  const left = from.left > 0 ? readIdentities(from) : []; // older releases omit this field
-  return { type: 'installation', attempt, members, groups, protocol, features, memories, left };
+  const left = readIdentities(from);
+  return { type: 'installation', attempt, members, groups, protocol, memories, left };
 }
 
 /** Decodes one frame body, which `from` must span exactly. Returns undefined for an unknown code. */

@@ -92,7 +92,6 @@ export interface Report {
   readonly durable: number;
   readonly protocolMin: number;
   readonly protocolMax: number;
-  readonly features: number;
   readonly memory: QuorumMemory;
 }
 
@@ -142,7 +141,6 @@ export interface InstallationFrame {
   readonly members: readonly Identity[];
   readonly groups: readonly Group[];
   readonly protocol: number;
-  readonly features: number;
   /** One quorum memory per member, in the order of `members`. */
   readonly memories: readonly QuorumMemory[];
   /**

@@ -156,12 +156,9 @@ export class Laws {
 
   #view(run: NodeRun, view: View, departed: readonly Departure[]): void {
     const key = keyOf(view.tag);
-    const shape = JSON.stringify([view.members, view.protocol, view.features]);
+    const shape = JSON.stringify([view.members, view.protocol]);
     const known = this.#views.get(key);
-    if (
-      known !== undefined &&
-      JSON.stringify([known.view.members, known.view.protocol, known.view.features]) !== shape
-    ) {
+    if (known !== undefined && JSON.stringify([known.view.members, known.view.protocol]) !== shape) {
       this.#fail('G1', `${key} differs at ${run.key}: ${shape}`);
     }
     const record = known ?? { view, log: [], installedBy: new Set(), safe: 0, left: new Map() };

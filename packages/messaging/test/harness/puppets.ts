@@ -242,7 +242,6 @@ export class PuppetTheatre {
       members: proposal.members,
       groups,
       protocol: 1,
-      features: 0,
       memories,
       left: [],
     };

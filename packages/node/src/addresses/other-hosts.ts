@@ -67,7 +67,7 @@ export class OtherHost {
   }
 
   /**
-   * Whether only its kernel has responded for too long. Other software and earlier releases may give a sign of life only
+   * Whether only its kernel has responded for too long. Other software may give a sign of life only
    * when a node takes the address from them, which disturbs their clients. Each such conflict therefore extends the timeout.
    */
   isHung(now: number): boolean {

@@ -92,7 +92,7 @@ export type NodeInput =
 
 export type ChangeRequest = Extract<ClientRequest, { type: 'change' }> & {
   readonly override?: Override;
-  /** Skips admission control, as a member of an earlier release does. Only the simulator sets it; no route can. */
+  /** Skips admission control. Only the simulator sets it; no route can. */
   readonly isUnchecked?: true;
 };
 
@@ -222,17 +222,7 @@ export interface Collect {
   readonly question: ClusterQuery;
 }
 
-export const cibFormat = 'systole-cib/1';
-/**
- * The CIB format of a cluster with remote nodes. A release without remote node support must refuse it, or it would
- * start their services a second time.
- */
-export const remoteNodesCibFormat = 'systole-cib/2';
-/** The CIB format of a cluster with primitives inside bundles, for the same reason. */
-export const bundlesCibFormat = 'systole-cib/3';
-
-/** The format determines which features members must support. */
-export type CibFormat = typeof cibFormat | typeof remoteNodesCibFormat | typeof bundlesCibFormat;
+export const cibFormat = 'systole-cib/3';
 
 export interface StoredEntry {
   readonly view: number;
@@ -244,13 +234,12 @@ export interface StoredEntry {
 
 /** The CIB as stored on disk: a state, plus durable entries that were stored but not yet delivered. */
 export interface CibRecord extends Rank {
-  readonly format: CibFormat;
+  readonly format: typeof cibFormat;
   /** A `ReplicaState` without the parts that are invalid after a restart. */
   readonly replica: unknown;
   readonly entries: readonly StoredEntry[];
-  /** Absent in records of earlier releases. */
   readonly lastCommit?: LastCommit;
-  /** A copy of the membership record's generation. Absent in records of earlier releases. */
+  /** A copy of the membership record's generation. */
   readonly generation?: number;
 }
 

@@ -15,7 +15,7 @@ export interface LeaseFacts {
   readonly hasQuorum: boolean;
   /** The other members would have no quorum without this one. */
   readonly isLastVote: boolean;
-  /** All members know leases, and no other partition can have quorum together with this one. */
+  /** No other partition can have quorum together with this one. */
   readonly isSupported: boolean;
   readonly device: keyof typeof voteWaitMs | undefined;
   readonly killCommandOf: (resource: string) => AgentCommand | undefined;

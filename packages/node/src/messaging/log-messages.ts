@@ -1,4 +1,5 @@
 /** Turns messaging's events into log messages for operators, each with a level. */
+import { previousRelease } from '@systole/crm';
 import type { Report } from '@systole/kernel';
 import { laggardHoldMs } from '@systole/messaging';
 
@@ -65,7 +66,7 @@ export function describeMessagingEvent(event: string, fields: Fields, nameOf: (i
     case 'noCommonProtocol':
       return warn(
         fields['release'] === 'earlier'
-          ? `${node()} runs an earlier release that does not support this cluster's remote nodes or bundles, so it cannot join: upgrade it to this release`
+          ? `${node()} runs a release older than ${previousRelease.version}, and cannot share a cluster with this node: install ${previousRelease.version} on it first`
           : `${node()} runs a later release that is incompatible with this one: upgrade this node`,
       );
     case 'duplicateNode':

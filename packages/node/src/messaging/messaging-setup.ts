@@ -1,9 +1,7 @@
 /** Builds messaging's setup from the configuration file and the CIB. */
 import type { Cib } from '@systole/cib';
 import { fail, NodeIds, ok, type Result } from '@systole/kernel';
-import { bundlesProtocol, remoteNodesProtocol } from '@systole/messaging';
 import { quorumOptions } from '@systole/quorum';
-import { bundlesCibFormat, type CibFormat, cibFormat, remoteNodesCibFormat } from '../context/contract.ts';
 import type { MessagingSetup, NodeConfiguration } from '../context/node-start.ts';
 
 /** The sorted union of the nodes in the configuration file and the members in the CIB. */
@@ -14,33 +12,19 @@ export function allNames({ nodes, self }: Pick<NodeConfiguration, 'nodes' | 'sel
   return [...new Set([self, ...nodes, ...configured])].toSorted((a, b) => (a < b ? -1 : 1));
 }
 
-/** The lowest protocol version that supports each CIB format. */
-const protocolOf: Readonly<Record<CibFormat, number>> = {
-  [cibFormat]: 1,
-  [remoteNodesCibFormat]: remoteNodesProtocol,
-  [bundlesCibFormat]: bundlesProtocol,
-};
-
-/**
- * Fails if two names collide or the quorum options are inconsistent. `format` is that of the stored CIB; releases that
- * do not support it cannot join.
- */
+/** Fails if two names collide or the quorum options are inconsistent. */
 export function messagingSetup(
   configuration: NodeConfiguration,
   names: readonly string[],
-  format: CibFormat = cibFormat,
 ): Result<MessagingSetup, string> {
   const checked = checkVoters(configuration, names);
   if (!checked.ok) return checked;
   const { ids, quorum } = checked.value;
   const self = ids.id(configuration.self);
   if (self === undefined) return fail(`${configuration.self} is not one of the nodes`);
-  const { protocol } = configuration.messaging;
-  const min = Math.max(protocol.min, protocolOf[format]);
   return ok({
     configuration: {
       ...configuration.messaging,
-      protocol: { ...protocol, min },
       self,
       nodes: ids.all,
     },

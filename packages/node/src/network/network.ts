@@ -6,7 +6,7 @@
 import type { NetworkChange, SharedSettings } from '@systole/api';
 import { type Cib, mayStillRun } from '@systole/cib';
 import { type Instant, later, nodeIdOf, type Report, unreachable } from '@systole/kernel';
-import { checksWitness, type Configuration, type EngineStatus } from '@systole/messaging';
+import type { Configuration, EngineStatus } from '@systole/messaging';
 import { plannedVotesProblem, settingsChangeProblem } from '@systole/quorum';
 import type { FencingEvent } from '@systole/stonith';
 import type { NodeEffect, NodeInput, NodeQuorumSettings, SettingsRevision } from '../context/contract.ts';
@@ -286,7 +286,7 @@ export class Network {
 
   /** Why the change in progress must not result in these quorum settings, if it must not. */
   #quorumProblem(id: string, quorum: NodeQuorumSettings): string | undefined {
-    const { memory, deviceLeaseMs, view } = this.#start.status();
+    const { memory, deviceLeaseMs } = this.#start.status();
     const current = this.#files.inProgress(id);
     if (current === undefined) return undefined; // the change was aborted, and the result is ignored
     const { change, isOurs } = current;
@@ -301,9 +301,6 @@ export class Network {
     if (!voters.ok) return voters.error;
     const { quorum: after } = voters.value;
     if (change.type === 'addNode') return undefined; // it joins as a learner, which never costs quorum
-    const { disk, s3_credentials: s3 } = (change.type === 'setQuorum' ? change.settings.device : undefined) ?? {};
-    if ((disk ?? s3) !== undefined && (view.features & checksWitness) === 0)
-      return 'not all members can test this kind of witness; upgrade all nodes, then try again';
     const hasDeviceVote = isOurs && (memory.base.deviceVotes > 0 || deviceLeaseMs > 0);
     const staying = stayingMembers(this.#start.cib(), this.#members, this.#start.fencing()).filter((name) =>
       names.has(name),

@@ -3,7 +3,7 @@
  * witness state machine, forwards its requests, and turns its verdict into an input for the engine.
  */
 import { type Instant, instant } from '@systole/kernel';
-import { checksWitness, type EngineInput, type EngineStatus } from '@systole/messaging';
+import type { EngineInput, EngineStatus } from '@systole/messaging';
 import {
   type DeviceVerdict,
   type DiskEffect,
@@ -85,7 +85,6 @@ export class WitnessConnection<Request extends object, Answer> {
       goesOnWithout: memory.goesOnWithout === true,
       hasLeft,
       departed,
-      isCheckedByAll: (view.features & checksWitness) !== 0,
     };
     const newView = this.#newViewToRelease(status);
     if (this.#view !== undefined && isSame(this.#view, seen)) return newView.length > 0 ? newView : undefined;

@@ -185,7 +185,7 @@ export class AddressRouter {
 
   #mayYield({ resource, canProbe }: GuardedAddress): boolean {
     const { crm } = this.#parts;
-    return canProbe && crm.holdsAddresses && !mustRunOnce(recoveryClass(crm.cib.configuration, resource));
+    return canProbe && !mustRunOnce(recoveryClass(crm.cib.configuration, resource));
   }
 
   /** If several nodes do not receive this one's heartbeats, the fault is probably its own. */

@@ -56,7 +56,7 @@ export function readClusterQuery(question: unknown): ClusterQuery | undefined {
     return checked.ok ? { what, notice: checked.value } : undefined;
   }
   const isKnown = what === 'events' || what === 'files' || what === 'inputs';
-  // Without a topic that it knows, a member sends all events, as earlier releases do.
+  // Without a topic that it knows, a member sends all events.
   const known = (['timeline', 'transitions', 'failovers', 'availability'] as const).find((one) => one === topic);
   return isKnown && typeof since === 'number' ? { what, since, ...(known && { topic: known }) } : undefined;
 }

@@ -12,7 +12,6 @@ import type { MessagingSettings } from './messaging-settings.ts';
 import type { NodeContext } from './node-context.ts';
 import type { Persistence } from './persistence.ts';
 import type { ProbeRouter } from './probe-router.ts';
-import type { RemoteNodesRequirement } from './remote-nodes-requirement.ts';
 
 interface CrmRouterParts {
   readonly crm: Controller;
@@ -21,7 +20,6 @@ interface CrmRouterParts {
   readonly settings: MessagingSettings;
   readonly persistence: Persistence;
   readonly probes: Pick<ProbeRouter, 'cleanUp'>;
-  readonly remoteNodes: RemoteNodesRequirement;
   readonly wallClock: () => Epoch;
 }
 
@@ -78,6 +76,7 @@ export class CrmRouter {
       case 'readmit':
         enqueue({ for: 'messaging', input: { type: 'readmit', node: nodeIdOf(effect.node) } });
         break;
+      case 'outdated':
       case 'expectReturn':
         enqueue({ for: 'messaging', input: { ...effect, node: nodeIdOf(effect.node) } });
         break;
@@ -86,10 +85,9 @@ export class CrmRouter {
         break;
       case 'integrated':
         this.#parts.persistence.agreed(effect.number);
-        enqueue({ for: 'stonith', input: { type: 'cibAgreed', sharesRecords: this.#parts.crm.sharesFencingRecords } });
+        enqueue({ for: 'stonith', input: { type: 'cibAgreed' } });
         break;
       case 'confirmed':
-        this.#parts.remoteNodes.check();
         this.#parts.persistence.confirmed();
         if (!this.#hasCaughtUp) enqueue({ for: 'messaging', input: { type: 'caughtUp' } });
         this.#hasCaughtUp = true;
@@ -131,8 +129,7 @@ export class CrmRouter {
   }
 
   #cibChanged({ before, after, isConfiguration, isWhole }: Extract<CrmEffect, { type: 'cibChanged' }>): void {
-    const { fencerRouter, messaging, persistence, remoteNodes, settings } = this.#parts;
-    remoteNodes.check();
+    const { fencerRouter, messaging, persistence, settings } = this.#parts;
     this.#context.emit({ type: 'cibChanged', cib: after, isConfiguration });
     this.#context.enqueue({ for: 'links', input: { type: 'lookAround' } });
     this.#context.enqueue({ for: 'locks' });

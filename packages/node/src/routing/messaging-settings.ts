@@ -5,7 +5,6 @@
 import type { Cib } from '@systole/cib';
 import { nodeIdOf, NodeIds, type Result, unreachable } from '@systole/kernel';
 import type { EngineEffect, KeyEffect, KeyRotation } from '@systole/messaging';
-import type { CibFormat } from '../context/contract.ts';
 import type { NodeConfiguration, MessagingPort, MessagingSetup } from '../context/node-start.ts';
 import { allNames, forAnySize, messagingSetup } from '../messaging/messaging-setup.ts';
 import type { Network, NetworkEffect } from '../network/network.ts';
@@ -20,8 +19,6 @@ interface MessagingSettingsParts {
   readonly network: Network;
   readonly persistence: Persistence;
   readonly cib: () => Cib;
-  /** The CIB format at this node's last shutdown. */
-  readonly format: CibFormat;
   /** Routes the engine's immediate effects after a reconfiguration. */
   readonly take: (effect: EngineEffect) => void;
   /** The view to which key and network messages are restricted. */
@@ -36,15 +33,12 @@ export class MessagingSettings {
   #expected: readonly string[];
   /** The members of a quorate view that this node knows neither from its settings nor from its CIB. */
   #unlisted: readonly string[] = [];
-  /** The format of the stored CIB. Releases that do not support it cannot join. */
-  #format: CibFormat;
 
   constructor(parts: MessagingSettingsParts, context: NodeContext) {
     this.#parts = parts;
     this.#context = context;
     this.#ids = parts.ids;
     this.#expected = parts.configuration.nodes;
-    this.#format = parts.format;
   }
 
   get ids(): NodeIds {
@@ -70,11 +64,6 @@ export class MessagingSettings {
     for (const effect of engine.reconfigure(setup.value, now())) take(effect);
     enqueue({ for: 'keys', input: { type: 'nodes', nodes: names } });
     enqueue({ for: 'network', input: { type: 'nodes', nodes: names } });
-  }
-
-  requireFormat(format: CibFormat): void {
-    this.#format = format;
-    this.#reconfigure();
   }
 
   fromKeys(effect: KeyEffect): void {
@@ -157,6 +146,6 @@ export class MessagingSettings {
   #setup(names: readonly string[]): Result<MessagingSetup, string> {
     const { configuration, keys, network } = this.#parts;
     const messaging = { ...configuration.messaging, ...network.settings, keys: keys.keys };
-    return messagingSetup({ ...configuration, messaging, quorum: forAnySize(network.quorum) }, names, this.#format);
+    return messagingSetup({ ...configuration, messaging, quorum: forAnySize(network.quorum) }, names);
   }
 }

@@ -3,7 +3,7 @@
  * restart ends its stop phase as soon as its resources have stopped. Everything ends when the resources that it affects
  * have settled, whether or not it succeeded, so nothing temporary outlives the work that it caused.
  *
- * The DC does this. The other members step in after a delay, which matters when the DC runs an earlier release.
+ * Only the DC does this.
  */
 import type { WaitingAction } from '@systole/api';
 import {
@@ -24,8 +24,6 @@ import type { Epoch } from '@systole/kernel';
 import type { NodeInput } from '../context/contract.ts';
 import type { NodeContext } from './node-context.ts';
 
-/** How long a member leaves an operation to the DC. */
-const dcGraceMs = 3000;
 /** The pause after a change that was refused. */
 const retryMs = 1000;
 /** Longer than a change or a decision can take. The policy engine drops a request when a newer one arrives. */
@@ -46,7 +44,7 @@ export class OperationFinisher {
   /** The CIB in which no operation was due, although the cluster was busy. */
   #nothingDueIn: Cib | undefined;
   #settledIn: { readonly key: string; readonly operations: readonly PendingOperation[] } | undefined;
-  #state: 'watching' | 'leftToDc' | 'overdue' | 'sending' = 'watching';
+  #state: 'watching' | 'sending' = 'watching';
   /** The move whose constraints the policy engine is deciding without. */
   #trial: { readonly scheduleId: number; readonly move: PendingOperation } | undefined;
   /** Negative, unlike the ids of the controller. The daemon uses -1. */
@@ -92,12 +90,7 @@ export class OperationFinisher {
     if (this.#trial !== undefined && this.#remaining === undefined) this.#resume();
     if (this.#state === 'sending') return;
     const due = this.#due();
-    if (due === undefined) return this.#state === 'watching' ? undefined : this.#resume();
-    if (this.#crm.state.dc !== this.#self && this.#state !== 'overdue') {
-      if (this.#state === 'watching') this.#context.startTimer(timer, dcGraceMs, () => (this.#state = 'overdue'));
-      this.#state = 'leftToDc';
-      return;
-    }
+    if (due === undefined || this.#crm.state.dc !== this.#self) return;
     this.#state = 'sending';
     this.#context.startTimer(timer, lostAfterMs, () => this.#resume());
     const { cib } = this.#crm;

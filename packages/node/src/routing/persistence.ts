@@ -5,7 +5,7 @@
  */
 import { compareRanks, type Rank } from '@systole/crm';
 import type { EngineEffect, KeyRing, StateRecord } from '@systole/messaging';
-import type { CibFormat, NodeInput } from '../context/contract.ts';
+import type { NodeInput } from '../context/contract.ts';
 import { type CibSource, DurableCib } from '../storage/durable-cib.ts';
 import type { NodeContext } from './node-context.ts';
 import { UnconfirmedChanges } from './unconfirmed-changes.ts';
@@ -56,11 +56,6 @@ export class Persistence {
 
   storeDurable(entry: Extract<EngineEffect, { type: 'storeDurable' }>): void {
     this.#cib.store(entry);
-  }
-
-  /** Sets the format of future saves. Releases that do not support it will refuse to start. */
-  requireFormat(format: CibFormat): void {
-    this.#cib.format = format;
   }
 
   /** Sets the generation of future saves, so that the CIB stays in it even if the membership record is lost. */

@@ -191,7 +191,7 @@ export class ProbeRouter {
       const [report, problem] = [JSON.stringify(probe.report), this.#problemOf(name, verdict)];
       if (verdict !== undefined) verdicts.set(reachabilityPrefix + name, JSON.stringify(verdict));
       if (report !== '{}') others.set(probeReportPrefix + name, report);
-      if (problem !== undefined && this.#crm.alertsUnreachable) others.set(unreachableAlertPrefix + name, problem);
+      if (problem !== undefined) others.set(unreachableAlertPrefix + name, problem);
     }
     const changed = attributeChanges(own, [reachabilityPrefix], verdicts);
     const unshared = attributeChanges(own, [probeReportPrefix, unreachableAlertPrefix], others);

@@ -15,7 +15,7 @@ import type { QuorumGracePeriod } from './quorum-grace-period.ts';
 interface RequestRouterParts {
   readonly self: string;
   readonly engine: MessagingPort;
-  readonly crm: { readonly changesQuorumOnline: boolean; readonly cib: Cib };
+  readonly crm: { readonly cib: Cib };
   readonly gate: ChangeGate;
   readonly fencerRouter: FencerRouter;
   readonly quorumGrace: QuorumGracePeriod;
@@ -76,11 +76,7 @@ export class RequestRouter {
       }
       case 'changeNetwork': {
         const { change, isDryRun = false } = request;
-        const needsSupport = change.type === 'addNode' || change.type === 'setQuorum';
-        if (needsSupport && isQuorate && !this.#parts.crm.changesQuorumOnline) {
-          const message = 'not all members are known to support this change; upgrade all nodes, then try again';
-          this.#context.emit({ type: 'answer', requestId, answer: { ok: false, code: 'refused', message } });
-        } else this.#changeSettings({ type: 'request', requestId, change, isQuorate, isDryRun });
+        this.#changeSettings({ type: 'request', requestId, change, isQuorate, isDryRun });
         break;
       }
       case 'rotateKey': {

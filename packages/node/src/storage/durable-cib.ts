@@ -17,7 +17,7 @@ import {
   authorOf,
 } from '@systole/crm';
 import { type EngineEffect, type EngineInput, noGeneration } from '@systole/messaging';
-import { type CibFormat, cibFormat, type CibRecord, type NodeEffect, type StoredEntry } from '../context/contract.ts';
+import { cibFormat, type CibRecord, type NodeEffect, type StoredEntry } from '../context/contract.ts';
 
 type StoreDurable = Extract<EngineEffect, { type: 'storeDurable' }>;
 
@@ -34,8 +34,6 @@ export class DurableCib {
   readonly #asked = new Map<number, StoreDurable | undefined>();
   /** Entries whose record could not be written, by the token of the attempt. */
   readonly #unwritten = new Map<number, StoreDurable>();
-  /** The format of the records written. Only releases that support it can read them. */
-  format: CibFormat = cibFormat;
   generation = noGeneration;
 
   constructor(nextToken: () => number, emit: (effect: NodeEffect) => void, source: CibSource) {
@@ -103,7 +101,7 @@ export class DurableCib {
     this.#asked.set(token, entry);
     const { replica, rank, lastCommit } = this.#source;
     const record: CibRecord = {
-      format: this.format,
+      format: cibFormat,
       ...rank,
       ...generationToStore(rank, this.generation),
       replica: { cib: withoutVoid(replica.cib, this.#entries.length > 0), records: replica.state.records },

@@ -2,6 +2,7 @@
  * The files of a record: NAME, NAME.copy, and the previous version in NAME.previous. A save writes and flushes temporary
  * files, and then renames them. Wherever it is interrupted, either the old or the new record is read back.
  */
+import { migrateRecordFiles } from '@systole/cib/migrations';
 import { refuseLater } from './format.ts';
 import { decodeRecord, laterRecordFormat, newestRecord, recordFormat } from './records.ts';
 
@@ -50,8 +51,9 @@ export interface RecordRead {
 
 /** @throws SystoleError if a later release wrote the record. */
 export function readRecord(path: string, files: Files): RecordRead {
-  const decoded = (file: string): ReturnType<typeof decodeRecord> => decodeRecord(files.get(file) ?? new Uint8Array());
-  const copies = copiesOf(path).map((copy) => files.get(copy));
+  const decoded = (file: string): ReturnType<typeof decodeRecord> =>
+    decodeRecord(migrateRecordFiles([files.get(file)])[0] ?? new Uint8Array());
+  const copies = migrateRecordFiles(copiesOf(path).map((copy) => files.get(copy)));
   for (const bytes of copies) if (bytes !== undefined) refuseLater(laterRecordFormat(bytes), recordFormat, path);
   const { content: newest, isDamaged } = newestRecord(copies);
   if (newest !== undefined && !isDamaged)

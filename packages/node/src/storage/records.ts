@@ -19,7 +19,7 @@ const version = 1;
 
 interface FileRecord {
   readonly text: string;
-  /** Increases with each write. 0 if written by a release without serial numbers. */
+  /** Increases with each write. */
   readonly serial: number;
 }
 
@@ -27,13 +27,6 @@ export function encodeRecord({ text, serial }: FileRecord): Uint8Array {
   const content = new TextEncoder().encode(text);
   const header = `${magic}${version} ${content.length} ${crc32(content).toString(16)} ${serial}\n`;
   return Buffer.concat([new TextEncoder().encode(header), content]);
-}
-
-/**
- * Returns undefined if the record is damaged. Earlier releases wrote it twice into one file; either copy is accepted.
- */
-export function decodeRecord(bytes: Uint8Array): FileRecord | undefined {
-  return readCopy(bytes) ?? readCopy(bytes.subarray(Math.floor(bytes.length / 2)));
 }
 
 /** If a later release wrote the record, returns its format, such as `systole-record-2`. */
@@ -44,27 +37,27 @@ export function laterRecordFormat(bytes: Uint8Array): string | undefined {
 
 export const recordFormat = `${magic}${version}`;
 
-/**
- * Picks the newest intact copy of a record. `files` is in write order, with undefined for a missing file. A copy
- * without a serial number wins: it comes from an earlier release, which writes only the first file.
- */
+/** Picks the newest intact copy of a record. `files` is in write order, with undefined for a missing file. */
 export function newestRecord(files: readonly (Uint8Array | undefined)[]): Decoded<FileRecord> {
   const found = files.map((bytes) => (bytes === undefined ? undefined : decodeRecord(bytes)));
-  const [first] = found;
-  const content =
-    first?.serial === 0
-      ? first
-      : found.reduce((newest, one) => ((one?.serial ?? -1) > (newest?.serial ?? -1) ? one : newest), first);
-  const isDamaged = content?.serial !== 0 && found.some((one) => one?.serial !== content?.serial);
+  const content = found.reduce(
+    (newest, one) => ((one?.serial ?? -1) > (newest?.serial ?? -1) ? one : newest),
+    undefined,
+  );
+  const isDamaged = found.some((one) => one?.serial !== content?.serial);
   return { content, isDamaged: isDamaged || (content === undefined && files.some((bytes) => bytes !== undefined)) };
 }
 
-function readCopy(bytes: Uint8Array): FileRecord | undefined {
+/** Returns undefined if the record is damaged. */
+export function decodeRecord(bytes: Uint8Array): FileRecord | undefined {
   const end = bytes.indexOf(0x0a);
-  const [word, length, checksum, serial = '0'] = textOf(bytes.subarray(0, Math.max(0, end))).split(' ');
+  const [word, length, checksum, serial] = textOf(bytes.subarray(0, Math.max(0, end))).split(' ');
   const content = bytes.subarray(end + 1, end + 1 + Number(length));
   const isWhole =
-    word === recordFormat && Number(length) === content.length && checksum === crc32(content).toString(16);
+    word === recordFormat &&
+    serial !== undefined &&
+    Number(length) === content.length &&
+    checksum === crc32(content).toString(16);
   return isWhole ? { text: textOf(content), serial: Number(serial) } : undefined;
 }
 

@@ -96,8 +96,6 @@ export interface TransitionAction {
   /** The exit code that means success: 0, 7 (not running) for probes, or 8 for monitors of the promoted role. */
   readonly expectedExitCode?: number;
   readonly role?: string;
-  /** Only in commands from a DC of an earlier release. */
-  readonly mode?: string;
   /** When a limit makes actions wait, higher priorities run first. */
   readonly priority?: number;
   /** The fencing of a guest node, implied by the recovery of its launcher. */

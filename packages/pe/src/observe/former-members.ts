@@ -23,8 +23,7 @@ const nodesOf = (histories: readonly History[]): ReadonlySet<Node> => new Set(hi
 const clockMarginSeconds = 10;
 
 /**
- * `histories` are all those of the removed resource. Releases up to 0.6.0 recorded no revision, so the membership of what
- * they started is inferred.
+ * `histories` are all those of the removed resource. If its start has recorded no revision, the membership is inferred.
  */
 export function formerCloneIn(roots: readonly Instance[], histories: readonly History[]): Instance | undefined {
   const running = histories.filter(isRunning);

@@ -148,8 +148,8 @@ export class ObservedResources {
   }
 
   /**
-   * A removed resource keeps the class that was recorded with its operations. Releases up to 0.6.0 recorded none. Without
-   * fencing, what they started counts as stateless if all remaining resources are, or if it is an address and none remain.
+   * A removed resource keeps the class that was recorded with its operations. Without such a record and without
+   * fencing, it counts as stateless if all remaining resources are, or if it is an address and none remain.
    */
   #recordedClass({ id, agent }: ResourceHistory): RecoveryClass {
     const { cib, options } = this.#context;

@@ -114,7 +114,7 @@ export const wholeOf = (board: Board, { score }: Link, copy: Place): Place =>
 
 /**
  * A mandatory anti-colocation also covers the copies other than the partner, and the duplicates of an unmanaged primary.
- * Releases up to 0.4.0 overlooked both, and an upgrade must not stop what they started.
+ * An instance that already runs beside one of them is not stopped for that.
  */
 function avoidOtherCopies(board: Board, scores: ScoreSheet, link: Link, copies: readonly Place[]): ScoreSheet {
   const isShared = (node: Node): boolean =>
@@ -194,7 +194,7 @@ export function primaryCopies(board: Board, link: Link): readonly Place[] | unde
   return copies;
 }
 
-/** Releases up to 0.5.0 accepted a cloned group without its last member, and an upgrade must not stop what they started. */
+/** A dependent that already runs beside a cloned group without its last member is not stopped for that. */
 function servingCopy(board: Board, link: Link, copy: Place): Place {
   const { node } = copy;
   const whole = wholeOf(board, link, copy);

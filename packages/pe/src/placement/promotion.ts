@@ -218,7 +218,7 @@ function fitnessOf(context: Context, candidate: Candidate, primaries: readonly L
       (isKnownToScore(instance) && !primaries.some(isMandatory)) ||
       replicationOf(candidate).some(({ state }) => state !== 'in-sync'));
   score = addScores(score, isWithheld ? Math.min(0, colocated) : colocated);
-  // Release 0.4.0 demotes a group whose anti-colocations outweigh its priority, so promoting it would cause flapping.
+  // A group whose anti-colocations outweigh its priority is not promoted.
   const isRepelled =
     instance.kind === 'group' && colocated + Math.max(0, instance.priority) < 0 && !isIncumbent(candidate);
   const bar =
@@ -253,8 +253,8 @@ function linkEffect({ board }: Context, link: Link, candidate: Candidate, isNear
   if (score < INFINITY) return isNear ? score : 0;
   if (primary.kind !== 'clone' || primaryRole !== undefined || pairsInstances(link))
     return isNear ? INFINITY : -INFINITY;
-  // A clone may run everywhere, so it only permits a promotion. Releases up to 0.4.0 ignored such a constraint, and an
-  // upgrade must not demote what they promoted.
+  // A clone may run everywhere, so it only permits a promotion. An instance that is already promoted
+  // where the clone does not run is not demoted for that.
   if (isNear) return 0;
   if (!isIncumbent(candidate) || primary.activeNodes.includes(candidate.node)) return -INFINITY;
   board.tolerate(link, candidate.node);

@@ -32,10 +32,7 @@ export interface ArbiterReport {
   readonly tieBreaker: TieBreaker;
   /** Whether to prefer a view that descends from the one last granted. */
   readonly keepsLineage: boolean;
-  /**
-   * The members that have stored this view's CIB. Absent in reports from older releases, which also ignore
-   * `mustExceed`.
-   */
+  /** The members that have stored this view's CIB. */
   readonly storedOn?: readonly NodeId[];
   /** The view is about to acknowledge a change that only its members will have. */
   readonly acknowledgesAlone?: true;

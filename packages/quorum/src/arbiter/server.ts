@@ -180,17 +180,16 @@ export class ArbiterServer {
     return [{ type: 'save', record: recordOf(this.#grant) }];
   }
 
-  /** Older releases cannot renumber their view and would wait forever, so they are exempt. */
-  #numberToExceed({ view, reporters }: Candidate): number | undefined {
-    const canRenumber = reporters.some(({ storedOn }) => storedOn !== undefined);
-    return canRenumber ? numberToExceed(view, [this.#grant?.view], this.#grant ?? {}) : undefined;
-  }
-
   #answer(report: ArbiterReport, best: Candidate, wait: string | undefined, now: number): ArbiterEffect {
     if (!sameView(report.view, best.view))
       return this.#verdict(report, 'deny', `the partition with node ${best.report.members.join(', ')} is preferred`);
     if (wait !== undefined)
-      return this.#verdict(report, 'wait', wait, defined({ mustExceed: this.#numberToExceed(best) }));
+      return this.#verdict(
+        report,
+        'wait',
+        wait,
+        defined({ mustExceed: numberToExceed(best.view, [this.#grant?.view], this.#grant ?? {}) }),
+      );
     invariant(
       this.#grant !== undefined && sameView(this.#grant.view, report.view),
       'only the recorded holder gets the vote',
@@ -225,7 +224,7 @@ export class ArbiterServer {
     }
     if (grant !== undefined && now < grant.until && fresh.some(({ view }) => sameView(view, grant.view)))
       return 'the partition that holds the vote is still reporting; waiting for its lease to expire';
-    const mustExceed = this.#numberToExceed(best);
+    const mustExceed = numberToExceed(best.view, [this.#grant?.view], this.#grant ?? {});
     return mustExceed === undefined ? undefined : numberTooLow(mustExceed);
   }
 
@@ -237,7 +236,10 @@ export class ArbiterServer {
 
   #give(best: Candidate, fresh: readonly ArbiterReport[], now: number): GrantRecord {
     invariant(this.#includesUpToDateNode(best), 'the vote goes only to nodes that have the acknowledged changes');
-    invariant(this.#numberToExceed(best) === undefined, 'the views that get the vote have increasing numbers');
+    invariant(
+      numberToExceed(best.view, [this.#grant?.view], this.#grant ?? {}) === undefined,
+      'the views that get the vote have increasing numbers',
+    );
     const before = this.#grant;
     const allSeenElsewhere =
       before === undefined ||

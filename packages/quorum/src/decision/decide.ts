@@ -73,15 +73,11 @@ interface VerdictInput {
   readonly deviceGranted: boolean;
   /** The only nodes with the latest acknowledged changes. The device votes for no view that excludes all of them. */
   readonly newestOn?: readonly NodeId[];
-  /** The rule before 0.4.0, which applies while any member runs such a release. */
-  readonly anyMemberEndsWait?: boolean;
-  /** The device was asked without the learners, so its vote is for the other members. Releases before 0.5.0 cannot do that. */
-  readonly hidesLearners?: boolean;
 }
 
 /** Decides quorum. Called when a view is activated, and whenever the device's verdict or the voter set changes. */
 export function decide(input: VerdictInput): Verdict {
-  const { members, reports, hasHistory, options, deviceGranted, newestOn = [], anyMemberEndsWait = false } = input;
+  const { members, reports, hasHistory, options, deviceGranted, newestOn = [] } = input;
   const memories = reports.map((report) => report.memory);
   const voterSet = newestVoterSet(memories);
   const pending = bindingPending(
@@ -96,8 +92,7 @@ export function decide(input: VerdictInput): Verdict {
   const missing = votersWithVotes(voterSet).filter((node) => !members.includes(node));
   const mustWait = !options.waitsOnlyAsPair || now.by === 'twoNode';
   // In two-node mode, a member without a vote was never quorate by itself, so it may not know what the absent voter did.
-  const mayEndWait = (node: NodeId): boolean =>
-    now.by !== 'twoNode' || anyMemberEndsWait || votesOf(voterSet, node) > 0;
+  const mayEndWait = (node: NodeId): boolean => now.by !== 'twoNode' || votesOf(voterSet, node) > 0;
   const isWaiting = reports.every(({ node, memory }) => memory.waiting || !mayEndWait(node));
   const waitingFor = votesSuffice && mustWait && isWaiting ? missing : [];
   const forgetful = forgetfulOf(reports, hasHistory).filter((node) => votesOf(voterSet, node) > 0);
@@ -106,7 +101,7 @@ export function decide(input: VerdictInput): Verdict {
     members: members.filter((node) => !forgetful.includes(node)),
     base: voterSet,
     options,
-    deviceGranted: deviceGranted && input.hidesLearners === true,
+    deviceGranted,
     tieFrom,
   });
   const mayKnowMore = votesSuffice && forgetful.length > 0 && !intact.enough && others.enough ? missing : [];

@@ -49,7 +49,7 @@ export function quorumPolicy(options: QuorumOptions): QuorumPolicy {
 }
 
 function decideFor(input: QuorumDecisionInput, options: QuorumOptions): QuorumDecision {
-  const { view, self, memory, hidesLearners = false } = input;
+  const { view, self, memory } = input;
   const members = view.members.map(({ node }) => node);
   const reports = input.reports.map((report) => (report.node === self ? { node: self, memory } : report));
   // Use the original reports: this node's current memory may already record this very view as quorate.
@@ -63,7 +63,7 @@ function decideFor(input: QuorumDecisionInput, options: QuorumOptions): QuorumDe
     'while the voters change, quorum needs both the old and the new ones',
   );
   const isComplete = votersWithVotes(base).every((node) => members.includes(node));
-  const learners = hidesLearners && !isComplete ? forgetfulOf(input.reports) : [];
+  const learners = !isComplete ? forgetfulOf(input.reports) : [];
   const adopted = adopt(memory, base);
   invariant(compareVoterSets(adopted.base, memory.base) >= 0, 'a node never returns to earlier voters');
   const { goesOnWithout: _done, ...kept } = adopted;

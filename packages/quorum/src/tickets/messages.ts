@@ -30,7 +30,7 @@ export interface TicketRequest {
   readonly isEntitled?: true;
   /**
    * The site could not stop the dependent resources, so the lease must not expire. The value is the `number` of the
-   * first request with this pin; only a later request can remove it. Voters of older releases ignore it.
+   * first request with this pin; only a later request can remove it.
    */
   readonly pin?: number;
   /** An operator has confirmed that nothing runs at the site that has pinned the ticket. */

@@ -19,7 +19,7 @@ import { sameView, type ViewName } from './view-name.ts';
 export interface UpToDateNodes {
   /** The nodes that have the newest state. Absent if any set of members with enough votes has it. */
   readonly newestOn?: readonly NodeId[];
-  /** A node with the newest state has been in this quorate view or a later one. Older releases do not record it. */
+  /** A node with the newest state has been in this quorate view or a later one. */
   readonly newestSince?: number;
 }
 
@@ -62,7 +62,7 @@ export const changesElsewhere = (newestOn: readonly NodeId[]): string =>
 
 /** A quorate view, with the progress of its members in storing its CIB. */
 export interface StoringView extends Pick<ReportedView, 'view' | 'members' | 'base' | 'acknowledgesAlone'> {
-  /** The members that have stored the view's CIB. Absent for older releases, in which case all members count. */
+  /** The members that have stored the view's CIB. If absent, all members count. */
   readonly storedOn?: readonly NodeId[];
 }
 

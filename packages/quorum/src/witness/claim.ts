@@ -24,8 +24,6 @@ export interface WitnessView extends ReportedView {
   readonly hasLeft?: boolean;
   /** The runs of other nodes that have left the cluster gracefully. */
   readonly departed?: readonly Holder[];
-  /** All members check the witness. Releases before 0.4.0 do not. */
-  readonly isCheckedByAll?: boolean;
 }
 
 /** One run of a node's daemon. */
@@ -65,8 +63,7 @@ export const mustRelease = (self: NodeId, view: WitnessView, leased: ViewName): 
   (view.active && !sameView(view.view, leased) && !(view.isNeeded && view.members[0] === self));
 
 /**
- * Whether a lease's holder has left gracefully. That ends the lease even if the holder could not write its release, or
- * runs an older version.
+ * Whether a lease's holder has left gracefully. That ends the lease even if the holder could not write its release.
  */
 export const hasDeparted = ({ node, incarnation }: Holder, view: WitnessView | undefined): boolean =>
   view?.departed?.some((one) => one.node === node && one.incarnation === incarnation) === true;

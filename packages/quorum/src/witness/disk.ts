@@ -149,7 +149,7 @@ export class DiskWitness {
   /** Why the disk's vote is not dependable for this node, although the disk can be read. */
   get problem(): string | undefined {
     const view = this.#view;
-    if (this.#checks.problem !== undefined || view?.isCheckedByAll !== true) return this.#checks.problem;
+    if (this.#checks.problem !== undefined || view === undefined) return this.#checks.problem;
     const isChecked = view.active && !view.isNeeded && view.storedOn.length === view.members.length;
     if (!isChecked || this.#began - this.#viewSince < FIRST_CHECK_MS + view.members.length * DISK_INTERVAL_MS)
       return undefined;

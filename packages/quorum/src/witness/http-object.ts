@@ -13,7 +13,7 @@ export interface HttpRecord extends UpToDateNodes {
   readonly base: { readonly generation: number; readonly revision: number };
   /** Incremented on each renewal, so that the ETag changes. 0 if the vote has never been held. */
   readonly sequence: number;
-  /** The lease has ended early. Releases before 0.4.0 ignore this, and wait for it to expire. */
+  /** The lease has ended early. */
   readonly isReleased?: boolean;
   /** Unique for each write of a check, because many servers derive the ETag from the contents. */
   readonly check?: string;

@@ -48,10 +48,10 @@ export interface Slot {
   readonly base: { readonly generation: number; readonly revision: number };
   /** Incremented on each renewal. */
   readonly sequence: number;
-  /** The lease has ended early. Releases before 0.4.0 ignore this, and wait for it to expire. */
+  /** The lease has ended early. */
   readonly isReleased?: boolean;
   readonly newest?: UpToDateRecord;
-  /** A copy of `view` that survives a torn write. Older releases do not write it. */
+  /** A copy of `view` that survives a torn write. */
   readonly viewCopy?: ViewName;
 }
 

@@ -85,10 +85,10 @@ test('a service that was stopped is started neither by the set-up nor by its rol
 test("the rollback of a set-up keeps the volume if the source's disk has failed", () => {
   const action = needingSource(copies);
   const alone = reporting(promoted, 'n2', 'broken: not connected to n1');
-  const failed = reporting(alone, 'n1', 'broken: the disk has failed');
+  const failed = reporting(alone, 'n1', 'broken: the disk has failed [code=disk-failed]');
 
   expect(decisionOf(action, alone)).toEqual({ isDone: true });
-  expect(decisionOf(action, reporting(failed, 'n2', 'broken: incomplete'))).toEqual({ isDone: true });
+  expect(decisionOf(action, reporting(failed, 'n2', 'broken: incomplete [code=incomplete]'))).toEqual({ isDone: true });
   expect(decisionOf(action, failed)).toEqual({ cause: expect.stringContaining('its current data is on n2') as string });
   expect(decisionOf(action, edited(failed, ['configure location pin wiki-data 1: n1']))).toMatchObject({
     isDone: false,

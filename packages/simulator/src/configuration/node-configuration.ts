@@ -38,8 +38,8 @@ export const installed: ReadonlySet<string> = new Set([
   '/sim/fence/fence_disk',
 ]);
 
-/** The protocol range of a newer release: the current versions plus the next one. */
-export const nextProtocol = { min: protocolRange.min, max: protocolRange.max + 1 } as const;
+/** The protocol range of the next release, which works only with this one. */
+export const nextProtocol = { min: protocolRange.max, max: protocolRange.max + 1 } as const;
 
 export const clusterName = 'simulated';
 export const clusterKeys: readonly ClusterKey[] = [{ id: 1, key: new Uint8Array(32).fill(7), primary: true }];

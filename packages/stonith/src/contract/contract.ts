@@ -81,8 +81,6 @@ export interface FencerNode {
 /** The members of a view have agreed on one CIB. `memberJoined` inputs follow for the full members in it. */
 interface CibAgreed {
   readonly type: 'cibAgreed';
-  /** Whether all members exchange fencing records, and so can complete each other's reboots. */
-  readonly sharesRecords?: boolean;
 }
 
 /** A node has reported its resources and is a full member. Any fencing requested because it was lost is cancelled. */

@@ -37,8 +37,6 @@ export class FencerContext extends StepContext<StonithEffect> {
   nodes: readonly FencerNode[] = [];
   levels: readonly FencingLevel[] = [];
   isQuorate = false;
-  /** Whether all members understand the `records` message. Until then, reboots are not split and nothing is recorded. */
-  sharesRecords = false;
   /** Set when a record changes, so that the records are saved at the end of the step. */
   hasUnsavedRecords = false;
   /**
@@ -140,8 +138,7 @@ export class FencerContext extends StepContext<StonithEffect> {
   /** Sends records to one member, or to all others if `to` is undefined. */
   sendRecords(to: string | undefined, { powerOns = [], devices = [] }: Partial<FencingRecords>): void {
     const { boot } = this.options;
-    if (this.sharesRecords)
-      this.send(to, { kind: 'records', powerOns, devices, ...(boot === undefined ? {} : { boot }) });
+    this.send(to, { kind: 'records', powerOns, devices, ...(boot === undefined ? {} : { boot }) });
   }
 
   /**

@@ -103,7 +103,7 @@ export interface ResetYourself {
   readonly reason: string;
 }
 
-/** Asks a peer to run `status` on one of its devices. The three power messages require feature set 10. */
+/** Asks a peer to run `status` on one of its devices. */
 export interface PowerQuery {
   readonly kind: 'powerQuery';
   readonly operation: string;
@@ -129,7 +129,7 @@ export interface PoweredOffMessage {
   readonly devices: readonly string[];
 }
 
-/** Changed records, or all of them for a node that has just joined. Requires feature set 11. */
+/** Changed records, or all of them for a node that has just joined. */
 export interface Records extends FencingRecords {
   readonly kind: 'records';
   /** Identifies the current boot of the sender's machine. */

@@ -1,6 +1,6 @@
 /**
  * What fencers record besides the history: machines that must be powered on again, and whether each device really fences
- * its nodes. Plain JSON, on disk and between fencers that have feature set 11.
+ * its nodes. Plain JSON, on disk and between fencers.
  */
 import type { Epoch } from '@systole/kernel';
 

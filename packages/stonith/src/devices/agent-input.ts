@@ -60,7 +60,7 @@ function settingsOf(
 const servicePorts = new Set(['22', '23', '80', '161', '443', '623', '2222', '8006', '8080', '8443']);
 
 /**
- * Whether `port` cannot be meant as the plug. Operators mistake it for `ipport`, which was harmless up to 0.4.0. The
+ * Whether `port` cannot be meant as the plug. Operators mistake it for `ipport`. The
  * value alone does not decide it, because a PDU can have an outlet 22.
  */
 function isMistakenPort({ agent, parameters }: DeviceDefinition, value: string): boolean {

@@ -174,7 +174,7 @@ export class DeviceTrust {
   /** Records that the devices reported success. `isAccepted` is false if the target kept responding. */
   claim(target: string, devices: readonly string[], before: Snapshot, how: { readonly isAccepted: boolean }): void {
     const { boot, members } = before;
-    if (boot === undefined || !this.#context.sharesRecords) return;
+    if (boot === undefined) return;
     const hasLostOther = members.some((name) => !sameName(name, target) && !this.#context.isMember(name));
     const wasLost = !members.some((name) => sameName(name, target));
     const at = this.#context.options.wallClock();

@@ -250,7 +250,7 @@ export class PowerOns {
       this.#fail(record, `${self} no longer has the device`);
       return;
     }
-    // The record may come from release 0.4.0, or the device may have been reconfigured.
+    // The device may have been reconfigured.
     if (effectOf(device.config, this.#catalog.description(device)) === 'isolation') {
       this.#fail(record, 'that would reconnect a machine that may still be running');
       return;

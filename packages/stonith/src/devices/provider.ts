@@ -179,8 +179,7 @@ export class Provider {
 
   /** Whether the step may run only the `off` of a reboot, and leave the `on` to `power-ons.ts`. */
   #powersOnLater(device: DeviceState, { operation, action, target }: Perform): boolean {
-    const { sharesRecords, history, self } = this.#context;
-    if (!sharesRecords) return false;
+    const { history, self } = this.#context;
     if (action === 'reboot')
       return !sameName(target, self) && canSplitReboot(device.config, this.catalog.description(device));
     const isPartOfReboot = action === 'off' && history.get(operation)?.action === 'reboot';

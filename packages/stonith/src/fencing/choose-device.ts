@@ -29,8 +29,6 @@ export interface FencingPlan {
   readonly departed?: readonly string[];
   /** Whether the target's watchdog counts as a device. */
   readonly hasWatchdog: boolean;
-  /** Whether a reboot ends when all devices are off, because their executors switch them on again. */
-  readonly endsWhenOff?: boolean;
   /** The `device@peer` pairs that have failed for the target in earlier operations, the most recent last. */
   readonly failedBefore?: readonly string[];
   /** Devices that reported success while the target kept responding. Another node would get the same result. */
@@ -89,7 +87,7 @@ export function afterSuccess(plan: FencingPlan, progress: Progress, device: stri
 /** Whether success of this device completes the fencing. */
 export function isLast(plan: FencingPlan, progress: Progress, device: string): boolean {
   const next = choose(plan, afterSuccess(plan, progress, device));
-  return next.type === 'fenced' || (progress.phase === 'off' && next.progress.phase === 'on');
+  return next.type === 'fenced';
 }
 
 /**
@@ -159,11 +157,8 @@ function chooseInLevels(plan: FencingPlan, levels: readonly (readonly string[])[
     if (devices === undefined) return { type: 'exhausted', progress: now };
     if (now.phase === 'whole' && plan.action === 'reboot' && devices.length > 1) now = { ...now, phase: 'off' };
     const id = devices[now.device];
-    if (id === undefined) {
-      if (now.phase !== 'off' || plan.endsWhenOff === true) return { type: 'fenced', progress: now };
-      now = { ...now, phase: 'on', device: 0 };
-      continue;
-    }
+    // The executors of a reboot's `off` switch the devices on again.
+    if (id === undefined) return { type: 'fenced', progress: now };
     if (id === watchdogDevice && plan.hasWatchdog) {
       if (now.phase !== 'on') return { type: 'watchdog', progress: now };
       now = { ...now, device: now.device + 1 };

@@ -68,7 +68,6 @@ export interface FencingContext {
   readonly isQuorate: boolean;
   readonly goneTimeoutMs: number;
   /** See `FencingPlan`. */
-  readonly endsWhenOff: boolean;
   readonly failedBefore: readonly string[];
   /** Why devices that are configured for the target are not used. */
   readonly objections: readonly string[];
@@ -298,9 +297,9 @@ export class FencingOperation {
 
   #planned(): FencingPlan {
     const { target, action, timeoutMs, delayMs, levels } = this.request;
-    const { self, watchdogMs, endsWhenOff, failedBefore } = this.#around();
+    const { self, watchdogMs, failedBefore } = this.#around();
     const known = { offers: this.#offers, rejected: this.#rejected, hasWatchdog: watchdogMs > 0 };
-    return { self, target, action, timeoutMs, delayMs, levels, endsWhenOff, failedBefore, ...known };
+    return { self, target, action, timeoutMs, delayMs, levels, failedBefore, ...known };
   }
 
   /** Fixes the plan and starts executing it, once enough offers have arrived. */

@@ -215,7 +215,6 @@ export class Requests {
         watchdogDoubt: this.#context.watchdogDoubt(target),
         isQuorate: this.#context.isQuorate,
         goneTimeoutMs: this.#context.goneTimeoutMs,
-        endsWhenOff: this.#context.sharesRecords,
         failedBefore: this.#failedAttempts.against(target, this.#context.now),
         objections: trust.unusableFor(target).map(({ reason }) => reason),
         isDiskMessage: (device) => {

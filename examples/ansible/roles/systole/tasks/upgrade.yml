@@ -22,10 +22,9 @@
 
 - name: Note whether the daemon needs a restart
   ansible.builtin.set_fact:
-    # Releases up to 0.3.0 do not report their version, and their packages are all numbered 0.1.0.
     systole_outdated: >-
       {{ systole_interrupted.stat.exists or (systole_status.rc | default(1) == 0
-         and (systole_status.stdout | from_json).version | default('0.1.0') != systole_installed.stdout.split() | last) }}
+         and (systole_status.stdout | from_json).version != systole_installed.stdout.split() | last) }}
 
 - name: Check that the installed version accepts the node's settings
   ansible.builtin.command: systoled --config /etc/systole/systole.yaml --check

@@ -1,6 +1,7 @@
 /** The format of `systole backup`: gzip-compressed JSON, whose checksum detects damage. */
 import { isAbsolute, normalize } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
+import { migrateBackup } from '@systole/cib/migrations';
 import { SystoleError } from '@systole/kernel';
 
 const formatName = 'systole-backup';
@@ -8,7 +9,6 @@ const formatVersion = 1;
 /** Limit on the decompressed size; far larger than any real backup. */
 const bytesMax = 256 * 1024 * 1024;
 
-/** Backups of earlier releases have no owners. */
 export interface Ownership {
   readonly mode: number;
   readonly user?: string;
@@ -41,8 +41,8 @@ export interface Backup {
   readonly settings: string;
   readonly directory: string;
   readonly files: readonly ArchivedFile[];
-  /** The directories that contain the files. Absent in backups of earlier releases, as is `settingsOwnership`. */
-  readonly directories?: readonly ArchivedEntry[];
+  /** The directories that contain the files. */
+  readonly directories: readonly ArchivedEntry[];
   readonly settingsOwnership?: Ownership;
 }
 
@@ -66,8 +66,8 @@ export function unpackBackup(bytes: Uint8Array, name: string): Backup {
   if (kind !== formatName) refuse('is not a Systole backup');
   if (version !== String(formatVersion))
     refuse(`was written by a newer release (format ${kind}/${version}), so upgrade Systole on this machine`);
-  if (!isBackup(parsed)) return refuse('is damaged (unexpected structure)');
-  return parsed;
+  const backup = migrateBackup(parsed);
+  return isBackup(backup) ? backup : refuse('is damaged (unexpected structure)');
 }
 
 function parseObject(text: string): Readonly<Record<string, unknown>> {
@@ -83,7 +83,7 @@ const isText = (value: unknown): value is string => typeof value === 'string';
 function isBackup(value: object): value is Backup {
   const fields = value as Partial<Record<keyof Backup, unknown>>;
   const { cluster, node, nodes, createdAt, cibVersion, configuration, settings, directory } = fields;
-  const { files, directories = [], settingsOwnership } = fields;
+  const { files, directories, settingsOwnership } = fields;
   return (
     [cluster, node, createdAt, cibVersion, configuration, settings, directory].every(isText) &&
     Array.isArray(nodes) &&

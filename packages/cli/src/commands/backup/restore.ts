@@ -68,7 +68,7 @@ const filesOf = ({ files }: Backup, directory: string): readonly FileToWrite[] =
 
 /** Creates the directories and writes the files. Nothing is readable by others before it has its owner and mode. */
 function writeAll(context: Context, backup: Backup, directory: string, files: readonly FileToWrite[]): void {
-  const saved = new Map((backup.directories ?? []).map((entry) => [pathOf(entry, directory), entry]));
+  const saved = new Map(backup.directories.map((entry) => [pathOf(entry, directory), entry]));
   const own = (path: string, ownership: Ownership): void => {
     const warning = restoreOwnership(path, ownership);
     if (warning !== undefined) context.remark(warning);

@@ -21,13 +21,7 @@ import {
 } from '@systole/machine/postgresql/debian';
 import { needRoot } from '@systole/machine/postgresql/local-server';
 import { matchingSelf } from '@systole/machine/postgresql/own-address';
-import {
-  allowRewind,
-  provideUser,
-  removePassword,
-  storedPassword,
-  storePassword,
-} from '@systole/machine/postgresql/replication-user';
+import { allowRewind, provideUser, removePassword, storedPassword } from '@systole/machine/postgresql/replication-user';
 import { fetchLogin } from '@systole/machine/postgresql/tasks';
 import { resume } from '@systole/procedures/driven-command';
 import { progressOf } from '@systole/procedures/driven-record';
@@ -240,7 +234,7 @@ async function addStandby(context: Context, cib: Cib, pair: Pair, options: Setup
   const isNew = isBanned || needsCopy;
   const own = readHba(server);
   const state = standAloneState(server);
-  const primaryHba = (await obtainLogin(context, draft, pair, isNew)) ?? own;
+  const primaryHba = (await obtainLogin(context, pair, isNew)) ?? own;
   const hba = standbyRules(own, primaryHba, {
     user: isNew ? server.user : undefined,
     includesSelf: matchingSelf(server),
@@ -278,11 +272,8 @@ async function addStandby(context: Context, cib: Cib, pair: Pair, options: Setup
 }
 
 /** Stores the replication password on this node. @returns the other node's `pg_hba.conf`, if it is available. */
-async function obtainLogin(context: Context, draft: Draft, pair: Pair, isNew: boolean): Promise<string | undefined> {
-  const { server, self, peer } = pair;
-  // Release 0.6.0 passed the password in a node attribute.
-  const passed = attributeOf(draft, pair, self, 'setup-password');
-  if (passed !== undefined) storePassword(server, passed);
+async function obtainLogin(context: Context, pair: Pair, isNew: boolean): Promise<string | undefined> {
+  const { server, peer } = pair;
   const login = await fetchLogin(context.client, server, memberOf(pair)).catch((error: unknown) => {
     if (isNew || !(error instanceof SystoleError) || storedPassword(server) === undefined) throw error;
     context.remark(`warning: keeping this node's replication password: ${error.message}`);

@@ -4,7 +4,7 @@
  *
  * It also lists the tracked resources in a file for their agent. The monitor of a listed resource restores a deleted
  * address, and leaves a lost link to the cluster. Unmanaged resources are not listed, because nothing may be changed for
- * them. Nor is anything listed during a rolling upgrade, because an older DC ignores link problems.
+ * them.
  */
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -50,7 +50,6 @@ export class AddressTracker {
   readonly #conditions = new LinkConditions(kernelLinks);
   #configuration: Configuration | undefined;
   #ownState: NodeState | undefined;
-  #isSupported = false;
   #addresses: readonly TrackedAddress[] = [];
   #problems: ReadonlyMap<string, LinkProblem> = new Map();
   #hasEvents: boolean | undefined;
@@ -75,10 +74,9 @@ export class AddressTracker {
   update(): void {
     if (this.#isStopped) return;
     const { node, wall, timeZone } = this.#parts;
-    const { cib, controller } = node;
-    if (cib.configuration !== this.#configuration || controller.tracksLinks !== this.#isSupported) {
+    const { cib } = node;
+    if (cib.configuration !== this.#configuration) {
       this.#configuration = cib.configuration;
-      this.#isSupported = controller.tracksLinks;
       this.#addresses = trackedAddresses(cib, node.self, { now: wall(), timeZone });
       this.#writeFile();
       this.#check();
@@ -109,7 +107,7 @@ export class AddressTracker {
   }
 
   #writeFile(): void {
-    const listed = this.#isSupported ? this.#addresses.filter(({ isManaged }) => isManaged) : [];
+    const listed = this.#addresses.filter(({ isManaged }) => isManaged);
     this.#guarded('file', () => {
       if (listed.length === 0) return rmSync(this.#file, { force: true });
       writeFileSync(`${this.#file}.new`, ` ${listed.map(({ resource }) => resource).join(' ')} \n`);

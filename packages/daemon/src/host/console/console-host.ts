@@ -165,10 +165,7 @@ export class ConsoleHost {
     return this.#wanted.may;
   }
 
-  /**
-   * A member that has not announced its console runs an older release, and is assumed to use the same port as this
-   * node.
-   */
+  /** A member that has not announced its console yet is assumed to use the same port as this node. */
   consoles(members: readonly string[]): readonly NodeConsole[] {
     const { nodes, peers } = this.#options;
     return nodes().map(({ name, address }) => {

@@ -10,7 +10,7 @@ import { compacted, newTo, revocationOf } from '../../http/sessions/revocations.
  * which saves the others from sending.
  */
 const settleMs = 3000;
-/** Members that run an older release never respond. */
+/** For a member that has not responded. */
 const retryMs = 30_000;
 
 /** The state that survives a restart. */

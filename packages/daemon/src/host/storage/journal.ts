@@ -11,6 +11,7 @@ import { appendFile, rename, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { EventRow } from '@systole/api';
+import { migrateEvent } from '@systole/cib/migrations';
 
 /** The size limit of each file: about 20,000 events, or many months of a quiet cluster. */
 export const journalFileBytes = 4 * 1024 * 1024;
@@ -156,7 +157,7 @@ async function* linesOf(path: string): AsyncGenerator<string> {
 function readRow(line: string): EventRow | undefined {
   try {
     const row = JSON.parse(line) as Partial<EventRow>;
-    return typeof row.at === 'number' && typeof row.number === 'number' ? (row as EventRow) : undefined;
+    return typeof row.at === 'number' && typeof row.number === 'number' ? migrateEvent(row as EventRow) : undefined;
   } catch {
     return undefined;
   }

@@ -29,8 +29,8 @@ function restartingPairs(configuration: Configuration): readonly string[] {
 /** A node that does not answer is no reason to refuse, because the restart may be the repair. */
 export async function refusalOfFailingRestart(backend: Backend, request: NodeRequest): Promise<Answer | undefined> {
   if (request.type !== 'change' || request.override !== undefined) return undefined;
-  const { cib, controller } = backend.node;
-  if (!controller.runsTasks || !JSON.stringify(request.change.edits).includes(restartId(''))) return undefined;
+  const { cib } = backend.node;
+  if (!JSON.stringify(request.change.edits).includes(restartId(''))) return undefined;
   const after = applyChange(cib, request.change);
   const earlier = restartingPairs(cib.configuration);
   for (const resource of after.ok ? restartingPairs(after.value.configuration) : []) {

@@ -26,7 +26,7 @@ type Cluster = Pick<Backend, 'node' | 'request' | 'wall'>;
 /** Returns the problems, including differences that are still tolerated. If no check is possible now, the last known ones. */
 export async function checkStandbys({ node, request, wall }: Cluster): Promise<readonly StandbyProblem[]> {
   const { dc, quorum } = node.controller.state;
-  if (dc === undefined || quorum !== 'held' || !node.controller.checksStandbys) return publishedProblems(node.cib);
+  if (dc === undefined || quorum !== 'held') return publishedProblems(node.cib);
   let problems: readonly StandbyProblem[] = [];
   if (hasStandbyChecks(node.cib)) {
     const answer = await unpackAnswers(await request({ type: 'gather', question: { what: 'standby' } }));

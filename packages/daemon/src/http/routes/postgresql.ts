@@ -2,14 +2,11 @@
 import type { Gathered } from '@systole/api';
 import { ok } from '@systole/kernel';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
-import type { Backend } from '../request/backend.ts';
 import type { SomeHandlers } from '../request/dispatch.ts';
 
-export const postgresqlHandlers = ({ node }: Backend) =>
+export const postgresqlHandlers = () =>
   ({
     fetchReplicationLogin: async ({ body, access }) => {
-      if (!node.controller.runsTasks)
-        return { ok: false, code: 'refused', message: 'finish the upgrade of Systole on all nodes first' };
       const answer = await unpackAnswers(
         await access.request({ type: 'gather', question: { what: 'replicationLogin', request: body } }),
       );

@@ -1,14 +1,11 @@
 /** The route with which `systole service reload` runs its steps on the members. */
 import type { Gathered } from '@systole/api';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
-import type { Backend } from '../request/backend.ts';
 import type { Outcome, SomeHandlers } from '../request/dispatch.ts';
 
-export const serviceReloadHandlers = ({ node }: Backend) =>
+export const serviceReloadHandlers = () =>
   ({
     reloadService: async ({ body, access }) => {
-      if (!node.controller.reloadsServices)
-        return { ok: false, code: 'refused', message: 'finish the upgrade of Systole on all nodes first' };
       const answer = await access.request({ type: 'gather', question: { what: 'reload', request: body } });
       return (await unpackAnswers(answer)) as Outcome<Gathered>;
     },

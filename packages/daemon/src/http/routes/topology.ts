@@ -37,9 +37,7 @@ export function topologyRoutes(app: App, backend: Backend): void {
 }
 
 /** @throws SystoleError if the members cannot be queried. */
-async function queryDirectors({ node, request }: Backend): Promise<Gathered> {
-  if (!node.controller.reportsDirectors)
-    throw new SystoleError('refused', 'load balancers can be shown once all nodes have been upgraded');
+async function queryDirectors({ request }: Backend): Promise<Gathered> {
   const answer = await unpackAnswers(await request({ type: 'gather', question: { what: 'directors' } }));
   if (!answer.ok) throw new SystoleError(answer.code, answer.message);
   return answer.value as Gathered;

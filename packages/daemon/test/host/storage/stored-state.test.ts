@@ -5,8 +5,7 @@ import { join } from 'node:path';
 import { joiningNote } from '@systole/api';
 import { emptyCib } from '@systole/cib';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { readCib, writeCib } from '@systole/node';
-import { firstCibRecord, remoteNodesCibFormat } from '../../../../node/src/index.ts';
+import { firstCibRecord } from '../../../../node/src/index.ts';
 import { type MemberNoteFile, openMemberNote } from '../../../src/host/storage/member-note-file.ts';
 import { RecordStore } from '../../../src/host/storage/record-store.ts';
 import { SlotRecord } from '../../../src/host/storage/slot-record.ts';
@@ -109,17 +108,6 @@ describe('a state directory', () => {
     await becomeMember('b');
     expect((await start('n1', 'b')).known.losses).toEqual([]);
     expect((await start('n1')).known.losses).toEqual([]); // a machine without an identity
-  });
-
-  test('of a cluster with remote nodes prevents an earlier release from starting', async () => {
-    const entries = [{ view: 7, sequence: 3, message: 'a change' }];
-    const record = { ...firstCibRecord, format: remoteNodesCibFormat, lineage: 7, entries } as const;
-    const text = writeCib(record);
-    // The first release iterates over the entries; later ones check the format.
-    expect(JSON.parse(text)).not.toHaveProperty('entries');
-    expect(JSON.parse(text)).toHaveProperty('format', 'systole-cib/2');
-    expect(readCib(text)).toEqual(record);
-    expect(writeCib({ ...record, format: 'systole-cib/1' })).toContain('"entries"');
   });
 
   test('restored from an old copy is detected by the note', async () => {
