@@ -84,7 +84,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'host/policy host/replica host/storage',
     'host/runtime',
   ],
-  diagnostics: ['questions incidents', 'decision', 'findings history', 'text'],
+  diagnostics: ['questions incidents', 'outcome', 'decision', 'findings history', 'text'],
   language: ['edits', '.', 'draft', 'print', 'grammar', 'model', 'text'],
   linux: ['native', 'processes', 'system'],
   machine: ['.', 'postgresql survey volume', 'units', 'system'],

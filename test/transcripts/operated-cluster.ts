@@ -1,5 +1,5 @@
 /** Three complete nodes in virtual time, whose n1 takes commands from the shell, the console and Pacemaker's tools. */
-import { Client, consoleRoutes, type Draft, type Plan, routes } from '@systole/api';
+import { Client, consoleRoutes, type Draft, type Plan, type RequestOutcome, routes } from '@systole/api';
 import { fromConfiguration } from '@systole/language/model/items';
 import { printItems } from '@systole/language/print/print';
 import { vi } from 'vitest';
@@ -27,6 +27,8 @@ export class OperatedCluster {
   readonly actions: string[] = [];
   /** What the shell has printed. */
   readonly output = { out: '', error: '' };
+  /** Decides whether a start fails. */
+  failsToStart: (resource: string, node: string) => boolean = () => false;
   readonly #api: ReturnType<typeof createApp>;
   readonly #pages: ReturnType<typeof pagesOf>;
   readonly #listeners = new Set<() => void>();
@@ -38,6 +40,7 @@ export class OperatedCluster {
       const service = `${instance.replace(/:\d+$/, '')} on ${node}`;
       if (action === 'monitor') return running.has(service) ? 0 : 7;
       this.actions.push(`${action} ${service}`);
+      if (action === 'start' && this.failsToStart(instance, node)) return 1;
       if (action === 'start') running.add(service);
       if (action === 'stop') running.delete(service);
       return 0;
@@ -91,13 +94,27 @@ export class OperatedCluster {
 
   /** Previews a draft and applies it, and does nothing afterwards, as if the page were closed. */
   async console(draft: Draft): Promise<Refusal> {
-    const post = async <Body>(path: string, body: object) => {
-      const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) };
-      const response = await this.#whileTimePasses(Promise.resolve(this.#pages.request(path, request)));
-      return (await response.json()) as Body & { readonly error?: { readonly message: string } };
-    };
-    const { shown, error } = await post<Plan>(consoleRoutes.plan, draft);
-    return (error ?? (await post(consoleRoutes.do, { draft, shown })).error)?.message;
+    const { shown, error } = await this.post<Plan>(consoleRoutes.plan, draft);
+    return (error ?? (await this.post(consoleRoutes.do, { draft, shown })).error)?.message;
+  }
+
+  /** The same, but waits for the outcome. */
+  async consoleOutcome(draft: Draft): Promise<RequestOutcome> {
+    const { shown } = await this.post<Plan>(consoleRoutes.plan, draft);
+    await this.post(consoleRoutes.do, { draft, shown });
+    for (;;) {
+      const outcome = await this.post<RequestOutcome>(consoleRoutes.outcome, { shown });
+      if (Object.keys(outcome).length > 0) return outcome;
+    }
+  }
+
+  /** Sends a request to the console's routes or to the API. */
+  async post<Body>(path: string, body: object): Promise<Body & { readonly error?: { readonly message: string } }> {
+    const app = path.startsWith('/v1/console/') ? this.#pages : this.#api;
+    const headers = { 'content-type': 'application/json', 'x-systole-user': 'root' };
+    const request = { method: 'POST', headers, body: JSON.stringify(body) };
+    const response = await this.#whileTimePasses(Promise.resolve(app.request(path, request)));
+    return (await response.json()) as Body & { readonly error?: { readonly message: string } };
   }
 
   /** Runs one of Pacemaker's tools; `instance` is set for a call by an agent. */

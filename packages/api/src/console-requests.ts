@@ -29,6 +29,7 @@ export const consoleSchemas = {
     shown: Type.String({ minLength: 1, maxLength: 128 }),
     again: Type.Optional(Type.Literal(true)),
   }),
+  outcome: strictObject({ shown: Type.String({ minLength: 1, maxLength: 128 }) }),
   signIn: Type.Union([
     strictObject({ code: Type.String({ minLength: 1, maxLength: 256 }) }),
     strictObject({ user: Type.String({ minLength: 1, maxLength: 256 }), password: Type.String({ maxLength: 1024 }) }),

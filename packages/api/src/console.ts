@@ -25,6 +25,8 @@ export const consoleRoutes = {
   why: '/v1/console/why',
   plan: '/v1/console/plan',
   do: '/v1/console/do',
+  /** The `RequestOutcome` of the action with this `shown` value. It is empty if a few seconds pass without one. */
+  outcome: '/v1/console/outcome',
   /** Parameters: `?before=` (milliseconds since the Unix epoch), `&about=`, `&level=`, `&limit=`, `&protocol=hide`. */
   timeline: '/v1/console/timeline',
   /** Parameter: `?since=` (milliseconds since the Unix epoch). */
@@ -241,6 +243,20 @@ export interface DoRequest {
    * repeated.
    */
   readonly again?: true;
+}
+
+/** Whether the cluster has done what a request asked for. */
+export interface RequestOutcome {
+  readonly isFulfilled: boolean;
+  /** What went wrong. Absent if the request was fulfilled. */
+  readonly text?: string;
+  /** The conditions that are not met. */
+  readonly unmet: readonly string[];
+  /** The change stopped a service that it did not ask to stop, and was reverted. */
+  readonly isRolledBack?: true;
+  /** The CIB version at which the daemon decided this. */
+  readonly version?: string;
+  readonly warnings: readonly string[];
 }
 
 export interface Done {

@@ -5,7 +5,7 @@
  * The shell loads this file at startup, so it imports only types from the files that contain schemas.
  */
 import type { Cib, CibVersion, Configuration } from '@systole/cib';
-import type { Finding } from './console.ts';
+import type { Finding, RequestOutcome } from './console.ts';
 import type {
   ConsoleAccess,
   ConsoleLink,
@@ -56,6 +56,8 @@ export interface Versioned {
   readonly text: string;
   /** Problems that admission control found in the change but that did not cause it to be rejected. */
   readonly warnings?: readonly Finding[];
+  /** Present with the parameter `wait`. */
+  readonly outcome?: RequestOutcome;
 }
 
 type Empty = Readonly<Record<string, never>>;
@@ -79,9 +81,14 @@ const fenceTimeoutMs = 4 * 3_600_000;
 /** Members have 8 s to reply, and compressing the replies is slow on a busy machine. */
 const gatherTimeoutMs = 30_000;
 
-const overridable = parameters<{ override?: Override | undefined }>({
-  override: '`force` or `import`, to accept a change that validation would refuse.',
+const overridable = parameters<{ override?: Override | undefined; wait?: number | undefined }>({
+  override: '`force` or `import`, to accept a change that validation would refuse, or that stops other services.',
+  wait: 'Milliseconds to wait for the result, like `systole --wait`. A change that stops a service that it does not ask to stop is refused or rolled back, and a request that is not fulfilled is an error.',
 });
+
+/** The daemon waits for the change, for a slow recovery, and twice more for a rollback. */
+const changeTimeoutMs = ({ wait }: { readonly wait?: number | undefined }): number | undefined =>
+  wait && 4 * wait + 90_000;
 
 export const routes = {
   getStatus: {
@@ -151,12 +158,15 @@ export const routes = {
     path: '/v1/cib/change',
     summary: 'Apply edits to the configuration',
     permission: 'targets',
-    parameters: parameters<{ override?: Override | undefined; origin?: string | undefined }>({
-      ...overridable.descriptions,
-      origin:
-        'For a `service` command, the JSON object `{"type": "service", "verb": VERB, "service": NAME}`. It allows changes to the replicated volume of that service, and grants no permission.',
-    }),
+    parameters: parameters<{ override?: Override | undefined; origin?: string | undefined; wait?: number | undefined }>(
+      {
+        ...overridable.descriptions,
+        origin:
+          'For a `service` command, the JSON object `{"type": "service", "verb": VERB, "service": NAME}`. It allows changes to the replicated volume of that service, and grants no permission.',
+      },
+    ),
     request: body<ChangeRequest>('change'),
+    timeoutMs: changeTimeoutMs,
     response: json<Versioned>(),
   },
   replaceConfiguration: {
@@ -166,6 +176,7 @@ export const routes = {
     permission: 'targets',
     parameters: overridable,
     request: body<ReplaceRequest>('replace'),
+    timeoutMs: changeTimeoutMs,
     response: json<Versioned>(),
   },
   listConfigurations: {
@@ -191,6 +202,7 @@ export const routes = {
     permission: 'targets',
     parameters: overridable,
     request: body<UndoRequest>('undo'),
+    timeoutMs: changeTimeoutMs,
     response: json<Versioned>(),
   },
   setAttributes: {

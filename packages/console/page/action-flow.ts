@@ -1,5 +1,5 @@
 /**
- * The state machine of one action: it is planned, previewed, applied exactly as previewed, and followed until the cluster is idle.
+ * The state machine of one action: it is planned, previewed, applied exactly as previewed, and followed until the node reports its outcome.
  * All descriptions come from the node; this file only tracks progress.
  */
 import type { Draft, ResourceRow, StatusFinding } from '@systole/api';
@@ -11,6 +11,7 @@ import {
   type DoRequest,
   type Plan,
   type PlanStep,
+  type RequestOutcome,
 } from '@systole/api/console';
 import { ApiError } from './api.ts';
 import { baseName } from './model/states.ts';
@@ -43,6 +44,8 @@ export type Stage =
 
 export interface Outcome {
   readonly tookMs: number;
+  /** Why the action was not fulfilled, or why that is unknown. The node decides it, as it does for the shell. */
+  readonly problem?: string;
   /** Errors that were not present before the action, and a rolling restart that has paused. */
   readonly errors: readonly StatusFinding[];
   /** The response of a fence device that was tested. */
@@ -107,13 +110,8 @@ export class ActionFlow {
     if (done === undefined) return;
     if (done.runId !== undefined) return await this.#followDeploy(plan, done, startedAt);
     this.#enter({ at: 'working', plan });
-    const after = await this.#until(
-      (present) =>
-        (present.transition.state === 'idle' || present.transition.isOnlyRecovering === true) &&
-        isAtLeast(present, done.version) &&
-        !present.troubles.some(({ code }) => code === 'roll.running') &&
-        this.#isFenced(present, before),
-    );
+    const { isFulfilled, text = '', isRolledBack, version } = await this.#outcome(plan);
+    const after = await this.#until((present) => isAtLeast(present, version ?? done.version));
     const known = new Set(before?.troubles.map(({ text }) => text));
     const kept = after.troubles.find(({ code, text }) => code === 'move.leftover' && !known.has(text));
     const keptReason = kept && `${kept.text}, because it would not stay there otherwise.`;
@@ -127,9 +125,10 @@ export class ActionFlow {
         errors: after.troubles.filter(
           ({ level, code, text }) => (level === 'error' || code === 'roll.paused') && !known.has(text),
         ),
+        ...(isFulfilled ? {} : { problem: text }),
         ...(done.reason === undefined ? {} : { answer: done.reason }),
         ...(keptReason === undefined || plan.isTemporary !== true ? {} : { keptReason }),
-        ...(back === undefined ? {} : { undo: back }),
+        ...(back === undefined || isRolledBack === true ? {} : { undo: back }),
       },
     });
   }
@@ -149,6 +148,19 @@ export class ActionFlow {
   #enter(stage: Stage): void {
     this.#stage = stage;
     this.#notify();
+  }
+
+  async #outcome({ shown }: Plan): Promise<RequestOutcome> {
+    for (;;) {
+      try {
+        const outcome = await this.#environment.post<RequestOutcome | object>(consoleRoutes.outcome, { shown });
+        if ('isFulfilled' in outcome) return outcome;
+      } catch (error) {
+        if (!(error instanceof ApiError && outcomeUnknown.has(error.code)))
+          return { isFulfilled: false, text: (error as Error).message, unmet: [], warnings: [] };
+        await this.#environment.pause();
+      }
+    }
   }
 
   async #followDeploy(plan: Plan, { runId, version }: Done, startedAt: number): Promise<void> {
@@ -174,7 +186,11 @@ export class ActionFlow {
       } catch (error) {
         const { code, message, details } = error instanceof ApiError ? error : new ApiError('failed', String(error));
         if (code === 'signIn') this.#enter({ at: 'signIn', plan, problem: message });
-        else if (!outcomeUnknown.has(code))
+        // A change of the configuration is looked up in the history. Any other action leaves no such record.
+        else if (isLost && code === 'conflict' && 'act' in this.proposal.draft) {
+          const problem = 'the outcome is unknown, because the node restarted before it responded; check the status';
+          this.#enter({ at: 'finished', plan, outcome: { tookMs: 0, errors: [], problem } });
+        } else if (!outcomeUnknown.has(code))
           this.#enter({ at: 'preview', plan: (details['plan'] as Plan | undefined) ?? plan, notice: message });
         if (!outcomeUnknown.has(code)) return undefined;
       }
@@ -189,14 +205,6 @@ export class ActionFlow {
     });
     this.#waiting = undefined;
     return this.#environment.status() as ConsoleStatus;
-  }
-
-  /** The cluster may be idle while a fence device is still working, so the fencing history is checked too. */
-  #isFenced({ fencing }: ConsoleStatus, before: ConsoleStatus | undefined): boolean {
-    const { draft } = this.proposal;
-    if (!('act' in draft) || draft.act !== 'fence') return true;
-    const known = new Set(before?.fencing.filter(({ endedAt }) => endedAt !== undefined).map(({ id }) => id));
-    return fencing.some(({ id, target, endedAt }) => target === draft.node && endedAt !== undefined && !known.has(id));
   }
 }
 

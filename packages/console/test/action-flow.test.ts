@@ -1,8 +1,10 @@
-import { type ConsoleStatus, consoleRoutes, type Done, type Plan } from '@systole/api/console';
+import { type ConsoleStatus, consoleRoutes, type Done, type Plan, type RequestOutcome } from '@systole/api/console';
 import { expect, test } from 'vitest';
 import { ApiError } from '../page/api.ts';
 import { ActionFlow, progressOf, type Proposal } from '../page/action-flow.ts';
 import { plan, resource, status, finding } from './fake-daemon.ts';
+
+const fulfilled: RequestOutcome = { isFulfilled: true, unmet: [], warnings: [] };
 
 /** An action flow with scripted responses, and a status that the test advances. */
 class Fixture {
@@ -11,10 +13,12 @@ class Fixture {
   readonly requests: object[] = [];
   readonly responses: (Plan | Done | ApiError)[];
   readonly flow: ActionFlow;
+  outcome: Promise<RequestOutcome> = Promise.resolve(fulfilled);
 
   constructor(proposal: Proposal, ...responses: readonly (Plan | Done | ApiError)[]) {
     this.responses = [...responses];
     const post = async <T>(path: string, body: object): Promise<T> => {
+      if (path === consoleRoutes.outcome) return (await this.outcome) as T;
       this.requests.push(path === consoleRoutes.do ? { do: body } : body);
       const response = this.responses.shift();
       if (response instanceof ApiError) throw response;
@@ -83,17 +87,20 @@ test.for([
   expect(fixture.flow.stage).toMatchObject({ at: 'deployed', progress: result ?? { hasEnded: false } });
 });
 
-test('a rolling restart is not over while the cluster is idle between two instances, and reports a pause', async () => {
-  const draft = { lines: ['resource restart shop'] };
-  const fixture = new Fixture({ label: 'Restart shop', draft }, plan({ isTemporary: true }), { version: '0.42.0' });
+test('an action lasts until the node has decided its outcome, and a rolled-back one has nothing to undo', async () => {
+  const draft = { lines: ['node standby n1'] };
+  const fixture = new Fixture({ label: 'Standby', draft }, plan(), { version: '0.42.0', before: 41 });
+  const { promise, resolve } = Promise.withResolvers<RequestOutcome>();
+  fixture.outcome = promise;
   await fixture.reaches('preview');
   const applied = fixture.flow.apply();
   await fixture.reaches('working');
-  fixture.update({ cibVersion: '0.42.5', troubles: [finding('roll.running', 'note', 'in progress')] });
+  fixture.update({ cibVersion: '0.43.5', transition: idle });
   await fixture.reaches('working');
-  fixture.update({ troubles: [finding('roll.paused', 'warning', 'paused')] });
+  resolve({ ...fulfilled, isFulfilled: false, text: 'the change stopped shop', isRolledBack: true });
   await applied;
-  expect(fixture.flow.stage).toMatchObject({ outcome: { errors: [{ code: 'roll.paused' }] } });
+  expect(fixture.flow.stage).toMatchObject({ outcome: { problem: 'the change stopped shop' } });
+  expect(fixture.flow.stage).not.toHaveProperty('outcome.undo');
 });
 
 test('a move reports that the cluster has kept its location constraint', async () => {
@@ -121,27 +128,13 @@ test('a move reports that the cluster has kept its location constraint', async (
   });
 });
 
-test('fencing finishes when the device has responded, even if the cluster is idle before that', async () => {
-  const draft = { act: 'fence', node: 'n3', action: 'reboot' } as const;
-  const fixture = new Fixture({ label: 'Fence n3', draft }, plan(), {});
+test('after the node that serves the page has fenced itself, the outcome is unknown', async () => {
+  const draft = { act: 'fence', node: 'n1', action: 'reboot' } as const;
+  const responses = [new ApiError('unreachable', 'no response'), new ApiError('conflict', 'review it again')];
+  const fixture = new Fixture({ label: 'Fence n1', draft }, plan(), ...responses);
   await fixture.reaches('preview');
-  void fixture.flow.apply();
-  await fixture.reaches('working');
-  const row = {
-    id: 'f1',
-    target: 'n3',
-    action: 'reboot',
-    state: 'pending',
-    devices: [],
-    originator: 'n2',
-    client: 'bob',
-    startedAt: 1,
-    reason: '',
-  };
-  fixture.update({ fencing: [row] });
-  expect(fixture.flow.stage.at).toBe('working');
-  fixture.update({ fencing: [{ ...row, state: 'ok', endedAt: 2 }] });
-  await fixture.reaches('finished');
+  await fixture.flow.apply();
+  expect(fixture.flow.stage).toMatchObject({ outcome: { problem: expect.stringContaining('unknown') as string } });
 });
 
 test('a plan cannot be applied until quorum returns', async () => {

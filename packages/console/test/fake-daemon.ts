@@ -267,6 +267,7 @@ export class FakeDaemon {
       if (refusal !== undefined) return json({ error: refusal[1] }, refusal[0]);
       return json({ version: '0.42.0', before: 41 } satisfies Done);
     });
+    app.post(consoleRoutes.outcome, ({ json }) => json({ isFulfilled: true, unmet: [], warnings: [] }));
     app.get(consoleRoutes.why, ({ json }) => json(this.why));
     app.get(consoleRoutes.node, ({ json }) =>
       json({

@@ -1,5 +1,5 @@
 import { type Cib, type Reachability, reachabilityPrefix } from '@systole/cib';
-import { unreachableSince } from '@systole/diagnostics/decision/unreachable-instances';
+import { unreachableSince } from '@systole/diagnostics/outcome/unreachable-instances';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { expect, test } from 'vitest';
 import { cluster, fence } from './resilience-support.ts';

@@ -11,7 +11,7 @@ import { table } from '../render/table.ts';
 import { commit, liveCib } from '../shell/change.ts';
 import type { Context } from '../shell/context.ts';
 import { statusNow } from '../shell/wait.ts';
-import { deployed, subjectsOf } from '../shell/wanted-state.ts';
+import { deployed, subjectsOf } from '@systole/diagnostics/outcome/wanted-state';
 
 /** The JSON output has every recipe. The text only names those that another command covers. */
 export function list(context: Context): void {

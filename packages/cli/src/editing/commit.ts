@@ -4,9 +4,8 @@ import { formatDiagnostic } from '@systole/kernel';
 import { changedItems } from '@systole/language/draft/select';
 import type { Session } from '@systole/language/session';
 import { clusterTimeZone, present } from '../host/time-zone.ts';
-import { commit } from '../shell/change.ts';
+import { acceptPlan, commit } from '../shell/change.ts';
 import type { Context } from '../shell/context.ts';
-import type { WantedState } from '../shell/wanted-state.ts';
 import { isCollecting, openSession } from './editing-session.ts';
 
 export async function commitEdits(context: Context, args: readonly string[]): Promise<void> {
@@ -49,21 +48,17 @@ async function agreed(context: Context, session: Session, cib: Cib): Promise<boo
   if (disturbed.length === 0) return true;
   context.out(renderPlan(cib, after, present()));
   const answer = await context.terminal.ask('This will interrupt running resources. Commit?', ['no', 'yes']);
+  if (answer === 'yes') acceptPlan(cib);
   return answer === 'yes';
 }
 
-export async function commitSession(
-  context: Context,
-  command: string,
-  isForced = false,
-  wanted?: WantedState,
-): Promise<void> {
+export async function commitSession(context: Context, command: string, isForced = false): Promise<void> {
   const open = context.session;
   if (open === undefined) return;
   const configuration = open.session.draft.finish();
   const after: Cib = { ...open.cib, configuration };
   await printNewFindings(context, open.cib.configuration, configuration);
-  const committed = await commit(context, command, open.cib, after, wanted, isForced ? 'force' : undefined);
+  const committed = await commit(context, command, open.cib, after, undefined, isForced ? 'force' : undefined);
   if (context.options.isDryRun) return;
   if (committed !== undefined && isCollecting(context)) {
     const { copy } = context;

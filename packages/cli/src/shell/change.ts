@@ -22,8 +22,8 @@ import { admitLocally, overrideOf, printWarnings } from './admission.ts';
 import type { Context } from './context.ts';
 import { warnOfRiskyChange } from './resilience.ts';
 import { findOut } from './unknown-outcome.ts';
-import { waitIfAsked } from './wait.ts';
-import { type Subject, subjectsOf, type WantedState } from './wanted-state.ts';
+import { type Submitted, waitIfAsked } from './wait.ts';
+import { type Subject, subjectsOf, type WantedState } from '@systole/diagnostics/outcome/wanted-state';
 
 /** Maximum length of the command line recorded in the history. The daemon rejects more than 4096 characters. */
 const COMMAND_CHARACTERS = 4000;
@@ -31,6 +31,27 @@ const COMMAND_CHARACTERS = 4000;
 export interface Committed {
   readonly version: string;
   readonly cib: Cib;
+  /** Absent for a copy of the CIB. */
+  readonly planned: Submitted | undefined;
+}
+
+/** The CIBs for whose change the operator has seen the plan, and confirmed it. */
+const accepted = new WeakSet<Cib>();
+
+export const acceptPlan = (before: Cib): void => void accepted.add(before);
+
+/** @throws SystoleError `refused` if the change would stop a service that it does not ask to stop. */
+export async function plan(
+  context: Context,
+  command: string,
+  before: Cib,
+  after: Cib,
+  override: Override | undefined = overrideOf(context),
+): Promise<Submitted | undefined> {
+  if (context.copy !== undefined) return undefined;
+  const { planChange } = await import('./unasked-stops.ts');
+  const isForced = override !== undefined || context.options.isForced;
+  return { ...(await planChange(context, before, after, isForced || accepted.has(before))), command, isForced };
 }
 
 /** A command line for the history, of a command that may change its service's volume. */
@@ -84,9 +105,15 @@ export async function changeConfiguration(
   const wanted = wants?.(subjectsOf(draft, resources));
   if (attributes.length === 0 || isDryRun) return await commit(context, command, cib, after, wanted);
   await warnOfRiskyChange(context, cib, after);
+  const planned = await plan(
+    context,
+    maskCommandLine(typeof command === 'string' ? command : command.command),
+    cib,
+    after,
+  );
   for (const update of attributes) await context.client.setAttributes(update);
   if (diff(cib, edited).edits.length > 0) return await commit(context, command, cib, edited, wanted);
-  await waitIfAsked(context, wanted, cib);
+  await waitIfAsked(context, wanted, planned);
   return undefined;
 }
 
@@ -100,7 +127,9 @@ export async function isAgreed(context: Context, before: Cib, after: Cib, own: r
   context.terminal.error(
     `${own.length === 0 ? 'This would' : 'This would also'}:\n${others.map(({ text }) => `  ${text}\n`).join('')}`,
   );
-  return (await context.terminal.ask('Continue?', ['no', 'yes'])) === 'yes';
+  const isConfirmed = (await context.terminal.ask('Continue?', ['no', 'yes'])) === 'yes';
+  if (isConfirmed) acceptPlan(before);
+  return isConfirmed;
 }
 
 /** Sends the difference between `before` and `after`. Returns undefined if there is none, or for a dry run. */
@@ -120,8 +149,11 @@ export async function commit(
     if (!context.options.isDryRun && context.copy === undefined) await waitIfAsked(context, wanted);
     return undefined;
   }
-  const withAddresses = await checkAddresses(context, before, after, override);
+  await checkAddresses(context, before, after, override);
   await warnOfRiskyChange(context, before, after);
+  // The daemon masks what it receives, and `findOut` must recognize the result, even if a mask was cut.
+  const redacted = maskCommandLine(maskCommandLine(command).slice(0, COMMAND_CHARACTERS));
+  const planned = await plan(context, redacted, before, after, override);
   if (context.options.isDryRun && context.isJson) {
     printWarnings(context, await admitLocally(before, after, override, origin ?? { type: 'other' }));
     await answerDryRun(context, before, after);
@@ -135,8 +167,6 @@ export async function commit(
   }
   // A copy may be incomplete for a while; the daemon decides when it is committed.
   if (context.copy !== undefined) printWarnings(context, await admitLocally(before, after, 'import'));
-  // The daemon masks what it receives, and `findOut` must recognize the result, even if a mask was cut.
-  const redacted = maskCommandLine(maskCommandLine(command).slice(0, COMMAND_CHARACTERS));
   let text: string;
   try {
     const answer = await context.client.change(change, {
@@ -152,8 +182,8 @@ export async function commit(
   context.committed = text;
   if (context.copy === undefined && after.configuration.constraints.some(({ kind }) => kind === 'ticket'))
     await (await import('./ticket-warnings.ts')).warnOfTickets(context, before);
-  if (context.copy === undefined) await waitIfAsked(context, wanted ?? withAddresses, before);
-  return { version: text, cib: after };
+  if (context.copy === undefined) await waitIfAsked(context, wanted, planned && { ...planned, origin });
+  return { version: text, cib: after, planned };
 }
 
 /** A copy is checked when it is committed. Most edits change no address, and need not load the check. */
@@ -162,15 +192,15 @@ async function checkAddresses(
   before: Cib,
   after: Cib,
   override: Override | undefined,
-): Promise<WantedState | undefined> {
+): Promise<void> {
   const [old, next] = [before.configuration, after.configuration];
   const parametersOf = ({ resources }: Configuration): Json =>
     allPrimitives(resources)
       .filter(({ agent }) => addressAgentTypes.has(agent?.type ?? ''))
       .map(({ id, parameters }) => [id, Object.fromEntries(unconditionalValues(parameters))]);
-  if (context.copy !== undefined || isEqual(parametersOf(old), parametersOf(next))) return undefined;
+  if (context.copy !== undefined || isEqual(parametersOf(old), parametersOf(next))) return;
   const { checkChangedAddresses } = await import('./changed-addresses.ts');
-  return await checkChangedAddresses(context, old, next, override !== undefined);
+  await checkChangedAddresses(context, old, next, override !== undefined);
 }
 
 async function answerDryRun(context: Context, before: Cib, after: Cib): Promise<void> {

@@ -1,25 +1,20 @@
 /** Checks the floating addresses that an edit changes, as `service set` would. */
 import type { Configuration } from '@systole/cib';
 import { indented, SystoleError } from '@systole/kernel';
-import { addressChanges, isInUse, judgeAddress } from '@systole/services/definition/address-changes';
+import { addressChanges, judgeAddress } from '@systole/services/definition/address-changes';
 import type { Context } from './context.ts';
 import { ignoreRequestError } from './failure.ts';
 import { surveyAddress } from './survey.ts';
-import { notLost, type WantedState } from './wanted-state.ts';
 
-/**
- * Returns the state that `--wait` requires, if the change restarts any address.
- *
- * @throws SystoleError `refused` if a service would lose its address, unless `isForced`.
- */
+/** @throws SystoleError `refused` if a service would lose its address, unless `isForced`. */
 export async function checkChangedAddresses(
   context: Context,
   before: Configuration,
   after: Configuration,
   isForced: boolean,
-): Promise<WantedState | undefined> {
+): Promise<void> {
   const changes = addressChanges(before, after);
-  if (changes.length === 0) return undefined;
+  if (changes.length === 0) return;
   const { resources } = await context.client.status();
   for (const change of changes) {
     const { id, service, ip } = change;
@@ -35,6 +30,4 @@ export async function checkChangedAddresses(
       );
     for (const problem of problems) context.remark(`warning: ${id}: ${problem}`);
   }
-  const restarted = changes.filter((change) => isInUse(change, resources)).map(({ id }) => id);
-  return restarted.length === 0 ? undefined : notLost(restarted);
 }

@@ -2,10 +2,10 @@
 import { pendingOperations } from '@systole/cib';
 import { factsOf, type OperationFacts, type OperationStatus } from '@systole/language/edits/operation';
 import { operationTimeoutMs } from '@systole/language/edits/restart';
-import { liveCib } from './change.ts';
+import { type Committed, liveCib } from './change.ts';
 import type { Context } from './context.ts';
 import { waitForResult } from './wait.ts';
-import type { WantedState } from './wanted-state.ts';
+import type { WantedState } from '@systole/diagnostics/outcome/wanted-state';
 
 export const operationFacts = (context: Context, status: OperationStatus): OperationFacts => ({
   ...factsOf(status, Date.now()),
@@ -20,8 +20,8 @@ export function withoutWaiting(context: Context): Context {
 }
 
 /** @throws SystoleError `timedOut`, or `failed` if the cluster does not reach the wanted state. */
-export async function untilFinished(context: Context, wanted?: WantedState): Promise<void> {
+export async function untilFinished(context: Context, { planned }: Committed, wanted?: WantedState): Promise<void> {
   const { waitMs = operationTimeoutMs } = context.options;
   const isDone = async (): Promise<boolean> => pendingOperations((await liveCib(context)).configuration).length === 0;
-  await waitForResult(context, waitMs, { wanted, isDone });
+  await waitForResult(context, waitMs, { change: planned, wanted, isDone });
 }

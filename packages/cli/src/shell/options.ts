@@ -36,7 +36,7 @@ export const optionHelp: readonly (readonly [string, string])[] = [
     'wait until the cluster has carried out the command, and fail if the requested state was not reached',
   ],
   ['--dry-run, -n', 'show what would change and how the cluster would react, without changing anything'],
-  ['--force, -F', 'do not prompt for confirmation'],
+  ['--force, -F', 'do not prompt for confirmation, and accept that other services stop'],
   ['--file FILE, -f', 'run the commands in FILE (- for standard input)'],
   ['--cib NAME, -c', 'operate on a shadow copy (see systole help cib)'],
   ['--display plain|color, -D', 'disable or enable coloured output'],

@@ -1,52 +1,42 @@
 /** Waits until the cluster has carried out a command or is idle, shows progress, and reports any requested state that was not reached. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { StatusReport, WaitingAction } from '@systole/api';
+import type { RequestOutcome, StatusReport, WaitingAction } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
-import type { Cib } from '@systole/cib';
+import type { ServiceOrigin } from '@systole/cib';
+import type { ClusterPort } from '@systole/diagnostics/outcome/follow';
+import type { PlannedChange } from '@systole/diagnostics/outcome/verdict';
 import { describeAction } from '@systole/diagnostics/text/actions';
 import { diagnosticText, ignoreCodes, printable, SystoleError } from '@systole/kernel';
 import type { Context } from './context.ts';
 import { ignoreRequestError } from './failure.ts';
 import { interruptible } from './interrupt.ts';
-import type { WantedState } from './wanted-state.ts';
+import type { WantedState } from '@systole/diagnostics/outcome/wanted-state';
 
 /** Time for a change to reach the DC. An idle state seen before then may predate the change. */
 const SETTLE_MS = 200;
 
 const INTERRUPTED = 'interrupted; the cluster continues in the background. Check its progress with systole status';
 
+/** A change that a command has submitted. */
+export interface Submitted extends PlannedChange {
+  /** As it is recorded in the history. */
+  readonly command: string;
+  readonly origin?: ServiceOrigin | undefined;
+  readonly isForced: boolean;
+}
+
 /**
  * With `--wait`, waits for the cluster. Otherwise reports any known obstacles to the request and returns.
  *
- * @param before The CIB before the command's change.
- * @throws SystoleError `timedOut` if the cluster does not finish in time, `failed` if it did not reach the wanted state.
+ * @throws SystoleError `timedOut` if the cluster does not finish in time, `failed` if the request was not fulfilled.
  */
-export async function waitIfAsked(context: Context, wanted?: WantedState, before?: Cib): Promise<void> {
+export async function waitIfAsked(context: Context, wanted?: WantedState, change?: Submitted): Promise<void> {
   const { waitMs } = context.options;
   if (waitMs !== undefined) {
-    await waitForResult(context, waitMs, { wanted, before });
+    await waitForResult(context, waitMs, { wanted, change });
     const report = await statusNow(context);
-    if (report === undefined) return;
-    if (before !== undefined) await requireFinishedRolls(context, before, report);
-    await printErrors(context, wanted, report);
+    if (report !== undefined) await printErrors(context, wanted, report);
   } else if (wanted !== undefined) await printObstacles(context, wanted);
-}
-
-/** @throws SystoleError `failed` if the change has not reached all instances of a hot standby, or has made the last one unreachable. */
-async function requireFinishedRolls(context: Context, before: Cib, report: StatusReport): Promise<void> {
-  const { rollingRestarts = [], reachability = [] } = report;
-  if (rollingRestarts.length === 0 && reachability.every(({ state }) => state !== 'unreachable')) return;
-  const { mayRestart, needReachable } = await import('./restart-results.ts');
-  const isOwn = mayRestart(before, await context.client.cib());
-  const unmet = rollingRestarts
-    .filter(({ resource }) => isOwn(resource))
-    .map(
-      ({ resource, outdated, stall }) =>
-        `${resource} still has the old definition on ${outdated.join(', ')}${stall === undefined ? '' : `, because ${stall.text}`}`,
-    );
-  if (unmet.length > 0)
-    throw await failure(report, 'failed', 'the change was saved, but not applied everywhere', unmet);
-  needReachable(context, before, report, isOwn);
 }
 
 /** Prints the cluster's errors after a wait. The change was applied, but it may have caused resources to fail. */
@@ -80,7 +70,9 @@ async function printObstacles(context: Context, wanted: WantedState): Promise<vo
     ({ id, flags }) => `${namesIn(report).of(id)} is ${flags.flatMap((flag) => obstacles.get(flag) ?? []).join(', ')}`,
   );
   if (held.length === rows.length && held.some(({ flags }) => flags.includes('blocked')))
-    throw await failure(report, 'failed', 'the change was saved but cannot take effect yet', reasons);
+    throw await failure(report, 'failed', `the change was saved but cannot take effect yet: ${reasons.join('; ')}`, {
+      unmet: reasons,
+    });
   if (held.length > 0)
     context.remark(`the change was saved but does not affect these resources yet: ${reasons.join('; ')}`);
 }
@@ -94,61 +86,72 @@ const obstacles: ReadonlyMap<string, string> = new Map([
 
 interface Expectation {
   readonly wanted?: WantedState | undefined;
-  readonly before?: Cib | undefined;
+  readonly change?: Submitted | undefined;
   /** Called when the cluster is idle. If it returns false, the wait starts again. */
   readonly isDone?: () => Promise<boolean>;
 }
 
 /** The actions to wait for; undefined if it is not known what the cluster has left to do. */
-type Awaited = (report: StatusReport) => Promise<readonly WaitingAction[] | undefined>;
+type Awaited = (report: StatusReport) => readonly WaitingAction[] | undefined;
 
 /** Waits for everything, including retries. @throws SystoleError `timedOut` */
 export async function waitUntilIdle(context: Context, timeoutMs: number): Promise<void> {
-  await untilNothingAwaited(context, timeoutMs, ({ transition }) => Promise.resolve(transition.remaining));
+  await untilNothingAwaited(context, timeoutMs, ({ transition }) => transition.remaining);
 }
 
 /**
- * Waits for the actions that the command may have caused (`awaited-actions.ts`).
+ * Waits for the actions that the command may have caused, and rolls the change back if it has stopped a service.
  *
- * @throws SystoleError `timedOut`, or `failed` if they end without reaching `wanted`.
+ * @throws SystoleError `timedOut`, or `failed` if the request was not fulfilled.
  */
 export async function waitForResult(
   context: Context,
   timeoutMs: number,
-  { wanted, before, isDone }: Expectation,
+  { wanted, change, isDone }: Expectation,
 ): Promise<void> {
+  const { client } = context;
   const since = Date.now();
-  let select: ((report: StatusReport) => readonly WaitingAction[] | undefined) | undefined;
-  const awaited: Awaited = async (report) => {
-    if (report.transition.remaining === undefined) return undefined;
-    if (select === undefined) {
-      const [{ awaitedActions }, after] = await Promise.all([import('./awaited-actions.ts'), context.client.cib()]);
-      select = awaitedActions({ before: before ?? after, after, resources: wanted?.resources, since });
-    }
-    return select(report);
+  const [{ awaitedActions }, { follow }, { withUnmet }] = await Promise.all([
+    import('@systole/diagnostics/outcome/awaited-actions'),
+    import('@systole/diagnostics/outcome/follow'),
+    import('@systole/diagnostics/outcome/verdict'),
+  ]);
+  const cluster: ClusterPort = {
+    untilDone: async (before, resources) => {
+      const after = await client.cib();
+      const awaited = awaitedActions({ before: before ?? after, after, resources, since });
+      while ((await untilNothingAwaited(context, timeoutMs, awaited)) === 'idle' && (await isDone?.()) === false);
+    },
+    observe: async () => ({ status: await client.status(), cib: await client.cib() }),
+    pause: (ms) => interruptible(sleep(ms), INTERRUPTED),
+    rollBack: (inverse) =>
+      client.change(inverse, {
+        command: `roll back: ${change?.command ?? ''}`,
+        override: 'import',
+        origin: change?.origin,
+      }),
+    setAttributes: (update) => client.setAttributes(update),
+    cleanUp: (resource) => client.cleanUp({ resource }),
   };
-  try {
-    while ((await untilNothingAwaited(context, timeoutMs, awaited)) === 'idle' && (await isDone?.()) === false);
-  } catch (error) {
+  const request = { wanted, change, isForced: change?.isForced ?? context.options.isForced };
+  const outcome = await follow(cluster, request).catch(async (error: unknown) => {
     if (wanted === undefined || !(error instanceof SystoleError) || error.code !== 'timedOut') throw error;
     const report = await statusNow(context);
-    throw report === undefined ? error : await failure(report, 'timedOut', error.message, wanted.unmet(report));
-  }
-  if (wanted === undefined) return;
-  const unmet = wanted.unmet(await context.client.status());
-  if (unmet.length > 0) throw await unreached(context, unmet);
+    if (report === undefined) throw error;
+    const unmet = wanted.unmet(report);
+    throw await failure(report, 'timedOut', withUnmet(error.message, unmet), { unmet });
+  });
+  const { isFulfilled, text = '', warnings, ...details } = outcome;
+  for (const warning of warnings) context.remark(`warning: ${warning}`);
+  if (!isFulfilled) throw await failure(await client.status(), 'failed', text, details);
 }
-
-/** The error for a cluster that has not done what it was asked to do. */
-export const unreached = async (context: Context, unmet: readonly string[]): Promise<SystoleError> =>
-  await failure(await context.client.status(), 'failed', 'the cluster did not reach the requested state', unmet);
 
 /** Builds an error that includes the cluster's current findings, which usually contain the cause. */
 async function failure(
   report: StatusReport,
   code: 'failed' | 'timedOut',
-  text: string,
-  unmet: readonly string[],
+  message: string,
+  details: Pick<RequestOutcome, 'unmet' | 'isRolledBack'>,
 ): Promise<SystoleError> {
   const { statusFindings } = await import('@systole/diagnostics/findings/findings');
   const { incidentHeadline } = await import('@systole/diagnostics/incidents/format');
@@ -156,18 +159,16 @@ async function failure(
     .filter(({ level }) => level === 'down')
     .slice(0, MAX_FINDINGS_SHOWN)
     .map((one) => [incidentHeadline(one, Date.now()), ...one.details, ...(one.next === undefined ? [] : [one.next])]);
-  const message = unmet.length === 0 ? text : `${text}: ${unmet.slice(0, MAX_UNMET_SHOWN).join('; ')}`;
   return new SystoleError(code, message, {
     details: {
-      unmet,
+      ...details,
       ...(outages.length > 0 && { outages }),
       troubles: statusFindings(report, Date.now()).slice(0, MAX_FINDINGS_SHOWN),
     },
   });
 }
 
-/** Maximum numbers of unmet conditions and findings listed in an error. */
-const MAX_UNMET_SHOWN = 8;
+/** Maximum number of findings listed in an error. */
 const MAX_FINDINGS_SHOWN = 5;
 
 /** The wait is divided into slices, so that the remaining actions can be checked and shown. */
@@ -190,7 +191,7 @@ async function untilNothingAwaited(context: Context, timeoutMs: number, awaited:
       if (calm === 1) await sleep(SETTLE_MS / 2);
       const report = isIdle ? undefined : await statusNow(context);
       if (report === undefined) continue;
-      const actions = await awaited(report);
+      const actions = awaited(report);
       if (actions?.length === 0) return 'busy';
       subject =
         describeActions(actions ?? report.transition.running ?? report.transition.waiting ?? [], report) ?? subject;

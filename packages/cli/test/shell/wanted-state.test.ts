@@ -139,9 +139,9 @@ async function run(line: string, cluster: ReturnType<typeof clusterOf>) {
 }
 
 const without = (...ids: readonly string[]): readonly ResourceRow[] =>
-  running.map((each) => (ids.includes(each.id) ? { ...each, role: 'Stopped', nodes: [] } : each));
+  running.map((each) => (ids.includes(each.id) ? { ...each, role: 'Stopped', nodes: [], flags: ['disabled'] } : each));
 const blocked = running.map((each) =>
-  each.id === 'c' ? { ...each, failed: true, flags: ['blocked', 'failed'] } : each,
+  each.id === 'c' ? { ...each, failed: true, flags: ['blocked', 'failed', 'disabled'] } : each,
 );
 
 test('warnings and errors name the service and its program', async () => {

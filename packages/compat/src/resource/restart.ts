@@ -2,7 +2,7 @@
 import type { Cib } from '@systole/cib';
 import { affectedBy } from '@systole/diagnostics/decision/remaining-actions';
 import { stallsOfRestart } from '@systole/diagnostics/decision/stalled-restart';
-import { unreachableSince } from '@systole/diagnostics/decision/unreachable-instances';
+import { unreachableSince } from '@systole/diagnostics/outcome/unreachable-instances';
 import { checkNeededServices } from '@systole/diagnostics/questions/blocked-restart';
 import { factsOf } from '@systole/language/edits/operation';
 import { notRestarted, restartInstance, restartResources } from '@systole/language/edits/restart';

@@ -85,9 +85,12 @@ export function ActionDialog({ flow, signInMethods, open, close }: Props): JSX.E
         {stage.at === 'working' && <Progress plan={stage.plan} />}
         {(stage.at === 'deploying' || stage.at === 'deployed') && <Deploy stage={stage} />}
         {stage.at === 'finished' && <Finished plan={stage.plan} outcome={stage.outcome} />}
-        {stage.at === 'finished' && 'action' in proposal.draft && proposal.draft.action === 'on' && (
-          <p>{proposal.draft.node} joins the cluster when it has booted. This can take a few minutes.</p>
-        )}
+        {stage.at === 'finished' &&
+          stage.outcome.problem === undefined &&
+          'action' in proposal.draft &&
+          proposal.draft.action === 'on' && (
+            <p>{proposal.draft.node} joins the cluster when it has booted. This can take a few minutes.</p>
+          )}
         {isStale && ['submitted', 'working', 'deploying'].includes(stage.at) && (
           <ErrorMessage text={`lost connection to ${node}; close this dialog to continue on another node`} />
         )}
@@ -199,17 +202,17 @@ function Progress({ plan }: { readonly plan: Plan }): JSX.Element {
 }
 
 function Finished({ plan, outcome }: { readonly plan: Plan; readonly outcome: Outcome }): JSX.Element {
-  const { tookMs, errors, answer, keptReason } = outcome;
-  const tone = errors.length === 0 ? 'ok' : 'warning';
+  const { tookMs, problem, errors, answer, keptReason } = outcome;
+  const tone = problem === undefined && errors.length === 0 ? 'ok' : 'warning';
+  const result = `${errors.length === 0 ? 'Done' : 'Finished with errors'} in ${durationOf(tookMs)}`;
   return (
     <>
       <div role="status" class={`callout ${tone}`}>
         <StatusLine tone={tone}>
-          <strong>
-            {errors.length === 0 ? 'Done' : 'Finished with errors'} in {durationOf(tookMs)}
-          </strong>
+          <strong>{problem === undefined ? result : 'Not successful'}</strong>
         </StatusLine>
       </div>
+      {problem !== undefined && <ErrorMessage text={problem} />}
       {answer !== undefined && <p>{answer}</p>}
       {errors.map(({ text, cause, output }) => (
         <div key={text} class="stack">

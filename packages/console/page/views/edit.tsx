@@ -34,7 +34,7 @@ export function Edit({ query }: Props): JSX.Element {
   const body = (): JSX.Element => {
     if (data === undefined) return <Pending query={configuration} />;
     if (id !== undefined && item === undefined) return <p>{id} is not in the configuration.</p>;
-    if (isText) return <TextEditor key={item?.text} label={label} before={item?.text ?? ''} />;
+    if (isText) return <TextEditor key={item?.text} label={label} item={item} />;
     if (item?.values === undefined) return <NewResource items={data.items} />;
     const { values } = item;
     return (
@@ -64,9 +64,18 @@ export function Edit({ query }: Props): JSX.Element {
   );
 }
 
-function TextEditor({ label, before }: { readonly label: string; readonly before: string }): JSX.Element {
+function TextEditor({
+  label,
+  item,
+}: {
+  readonly label: string;
+  readonly item: ConfigurationText['items'][number] | undefined;
+}): JSX.Element {
+  const before = item?.text ?? '';
   const [text, setText] = useState(before);
-  const lines = text === before ? [] : linesOfText(text);
+  // A statement only adds to a set of properties or defaults, so a value that the user has removed would stay.
+  const cleared = item?.kind.startsWith('set of ') === true ? [`configure delete ${quoted(item.id)}`] : [];
+  const lines = text === before ? [] : [...cleared, ...linesOfText(text)];
   const { data, error } = useCheck(lines);
   return (
     <CheckedForm label={label} lines={lines} problem={error} findings={data?.findings ?? []}>

@@ -278,6 +278,7 @@ test.for(['look', 'operate', 'configure'] as const)(
       why: [anySession, '?about=web'],
       configuration: [anySession],
       plan: [anySession, { lines: ['resource stop web'] }],
+      outcome: [[401, 401, 404, 404, 404, 404], { shown: 'unknown' }],
       timeline: [readsAll],
       failovers: [readsAll],
       availability: [readsAll],

@@ -4,7 +4,7 @@
  */
 import type { LintFacts } from '@systole/admission/lint/lint';
 import type { AgentForm, AgentNames, ConfigurationText, Draft, Why } from '@systole/api';
-import { type AclUser, type Cib, type Configuration, maskSecrets } from '@systole/cib';
+import { type AclUser, applyChange, type Change, type Cib, type Configuration, maskSecrets } from '@systole/cib';
 import { defined, type ErrorCode, SystoleError } from '@systole/kernel';
 import type { OperationStatus } from '@systole/language/edits/operation';
 import { FENCING, fromConfiguration, kindWords } from '@systole/language/model/items';
@@ -15,6 +15,8 @@ import type { Present } from '../decision/plan.ts';
 import type { Prediction, StrandedServices } from '../decision/prediction.ts';
 import { predict } from '../decision/stranded-services.ts';
 import { why, type WhyQuestion } from '../decision/why.ts';
+import { forecastOf } from '../outcome/forecast.ts';
+import type { Forecast } from '../outcome/verdict.ts';
 import { type AgentCatalog, agentForm, primitiveValues } from './agent-forms.ts';
 import { type DraftPlan, planDraft } from './plan-draft.ts';
 
@@ -32,6 +34,7 @@ export type Question =
     }
   | { readonly type: 'agents'; readonly name: string | undefined }
   | { readonly type: 'difference'; readonly before: Configuration; readonly after: Configuration }
+  | { readonly type: 'forecast'; readonly change: Change }
   | Prediction
   | { readonly type: 'print' };
 
@@ -41,6 +44,7 @@ interface Answers {
   readonly agents: AgentNames | AgentForm;
   /** The diff, with secrets redacted. */
   readonly difference: string;
+  readonly forecast: Forecast;
   readonly nodeLoss: StrandedServices;
   readonly settle: Cib;
   readonly print: ConfigurationText['items'];
@@ -87,6 +91,11 @@ function answer(question: Question, cib: Cib, present: Present, agents: AgentCat
     case 'difference': {
       const { before, after } = question;
       return diffItems(fromConfiguration(before), fromConfiguration(after));
+    }
+    case 'forecast': {
+      const after = applyChange(cib, question.change);
+      if (!after.ok) throw new SystoleError('conflict', 'the configuration has changed in the meantime');
+      return forecastOf(cib, after.value, present);
     }
     case 'nodeLoss':
     case 'settle':

@@ -6,6 +6,7 @@ import type { AgentLookup } from '@systole/admission/lint/parameters';
 import { lintTimeouts } from '@systole/admission/lint/timeouts';
 import { refusalOf } from '@systole/admission/refusal';
 import type { Draft, Finding, Plan, PlanStep } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import {
   type AclUser,
   type AgentName,
@@ -38,6 +39,8 @@ import { diffItems } from '../decision/diff.ts';
 import { changesIn, changeText, isDisturbing, plannedChanges, type Present } from '../decision/plan.ts';
 import { settled } from '../decision/stranded-services.ts';
 import { isOutOfSync, soleCopiesLost } from '../findings/replicas.ts';
+import { forecastOf } from '../outcome/forecast.ts';
+import type { Forecast } from '../outcome/verdict.ts';
 import type { AgentCatalog } from './agent-forms.ts';
 import { refusalOfBrokenPromotion, rowsIn } from './broken-promotions.ts';
 import { keepingSecrets, maskedLine, replacedIn } from './draft-secrets.ts';
@@ -62,6 +65,8 @@ export interface DraftPlan {
   /** Absent if the configuration does not change. */
   readonly change?: Change;
   readonly attributes: readonly AttributeUpdate[];
+  /** Absent unless the draft is a change of the CIB. */
+  readonly forecast?: Forecast;
   /** Why the change is refused. */
   readonly refusal?: string;
   /** The first part of the change that needs the `configure` permission instead of `operate`. */
@@ -100,7 +105,9 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
   const change = configuration === cib.configuration ? undefined : diff(cib, { ...cib, configuration });
   const beyond = beyondOperating(cib.configuration, configuration);
   const { adminEpoch, epoch, updates } = cib.version;
-  const name = harmed(draft, cib, configuration, present);
+  const forecast = 'lines' in draft || 'undo' in draft ? forecastOf(cib, after, present) : undefined;
+  const stops = forecast?.stops ?? [];
+  const name = harmed(draft, cib, configuration, present) ?? (stops.length === 0 ? undefined : 'stop');
   return {
     plan: {
       base: `${adminEpoch}.${epoch}.${updates}`,
@@ -112,6 +119,12 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
       findings: [
         ...admission.errors,
         ...admission.warnings,
+        ...stops.map((id): Finding => ({
+          level: 'warning',
+          id,
+          text: `this would stop ${namesIn(input.status).of(id)}`,
+          advice: 'apply it only if you accept the outage',
+        })),
         ...(agents === undefined || beyond === undefined ? [] : timeoutFindings(seen, seenAfter, agents)),
         ...(reader === undefined && steps.length > 0 ? soleCopyWarnings(cib, after, present) : []),
         ...newFindings(cib.configuration, configuration, present.now, { ...facts, timeZone: present.timeZone }),
@@ -124,6 +137,7 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
       attributes,
       // The diff does not show that another user has replaced the same secret in the meantime.
       replacedIn(cib.configuration, configuration),
+      stops,
       // An expiry relative to now differs between otherwise identical plans, so compute it from a fixed time.
       isDated(difference) ? differenceTo(readable(outcomeOf(draft, input, 0).after.configuration)) : difference,
       steps.filter(({ disturbs, isAnyway }) => disturbs && !isAnyway).map(({ text }) => text),
@@ -132,7 +146,7 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
     entersSecret: 'lines' in draft && draft.lines.some((line) => maskedLine(line) !== line),
     ...(change === undefined || change.edits.length === 0 ? {} : { change }),
     ...defined({ refusal: admission.errors[0]?.text ?? refusalOfBrokenPromotion(cib, after, present) }),
-    ...defined({ beyondOperating: beyond }),
+    ...defined({ beyondOperating: beyond, forecast }),
   };
 }
 

@@ -8,7 +8,7 @@ import { durationArgument } from '../../shell/arguments.ts';
 import type { Context } from '../../shell/context.ts';
 import { until } from '../../shell/until.ts';
 import { warnOfLowerResilience } from '../../shell/resilience.ts';
-import { emptied } from '../../shell/wanted-state.ts';
+import { emptied } from '@systole/diagnostics/outcome/wanted-state';
 import { controlDaemon, type ServiceAction } from './daemon-service.ts';
 
 export async function service(context: Context, action: ServiceAction): Promise<void> {

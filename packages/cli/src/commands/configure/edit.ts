@@ -12,16 +12,13 @@ import { executeStatement } from '../../editing/execute-statement.ts';
 import type { Level } from '../../interpreter/command-tree.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
-import { created } from '../../shell/wanted-state.ts';
 import { toXml } from './files.ts';
 
 /** Runs a configuration statement as a command. */
 export async function statement(context: Context, words: readonly string[]): Promise<void> {
   if (words.includes('--to-xml')) return toXml(context, words);
   await executeStatement(context, asStatement(words));
-  const [kind, id = ''] = words;
-  const wanted = kind === 'primitive' && context.options.waitMs !== undefined ? created(id) : undefined;
-  if (!isCollecting(context)) await commitSession(context, maskedCommand(['configure', ...words]), false, wanted);
+  if (!isCollecting(context)) await commitSession(context, maskedCommand(['configure', ...words]));
 }
 
 /**

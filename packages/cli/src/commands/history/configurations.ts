@@ -16,6 +16,7 @@ import { table } from '../../render/table.ts';
 import { printWarnings } from '../../shell/admission.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
+import { plan } from '../../shell/change.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
 
 export async function configurations(context: Context): Promise<void> {
@@ -62,20 +63,27 @@ export async function compare(context: Context, args: readonly string[]): Promis
  * An old configuration may violate a rule that was introduced later. `--force` restores it with the relaxed checks of
  * an import.
  */
-async function goBack(context: Context, epoch: number): ReturnType<Context['client']['restoreConfiguration']> {
+async function goBack(context: Context, epoch: number, expected: Configuration): Promise<string> {
+  const before = await context.client.cib();
+  const planned = await plan(context, `undo to ${epoch}`, before, { ...before, configuration: expected });
   const answer = await context.client.restoreConfiguration({
     epoch,
     override: context.options.isForced ? 'import' : undefined,
   });
   printWarnings(context, answer.warnings);
-  return answer;
+  await waitIfAsked(context, undefined, planned);
+  return answer.text;
 }
 
 export async function restore(context: Context, args: readonly string[]): Promise<void> {
   const epoch = epochOf(args[0] ?? '');
-  const before = context.options.waitMs === undefined ? undefined : await context.client.cib();
-  const { text } = await goBack(context, epoch);
-  await waitIfAsked(context, undefined, before);
+  const [{ configuration: earlier }, { configurations: rows }, live] = await Promise.all([
+    context.client.getConfiguration({ epoch }),
+    context.client.listConfigurations(),
+    context.client.cib(),
+  ]);
+  const origins = rows.filter(({ version }) => version.epoch > epoch).map(originOf);
+  const text = await goBack(context, epoch, rolledBack(live.configuration, earlier, origins));
   context.answer({ version: text, restored: epoch }, `restored configuration ${epoch} as version ${text}`);
 }
 
@@ -114,8 +122,7 @@ export async function undo(context: Context): Promise<void> {
       );
     const what = `${command ?? 'a change'} (${formatTime(row.at * 1000)}, ${row.user})`;
     if (context.terminal.isInteractive && !(await context.confirm(`Undo ${what}?`))) return;
-    const { text } = await goBack(context, epochBefore);
-    await waitIfAsked(context, undefined, live);
+    const text = await goBack(context, epochBefore, configuration);
     return context.answer({ version: text, undone: row }, `undone: ${what}`);
   }
   if (ineffective !== undefined) throw nothingToUndo(ineffective.command, `to revert an earlier one, ${restoreAdvice}`);

@@ -7,7 +7,7 @@ import { letReplicasCatchUp } from '../../shell/broken-replicas.ts';
 import { changeConfiguration, type Edit } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
-import { emptied, type WantedState } from '../../shell/wanted-state.ts';
+import { emptied, outOfStandby, type WantedState } from '@systole/diagnostics/outcome/wanted-state';
 import { beginStandby, endStandby, setNodeAttribute, standbyArguments } from '@systole/language/edits/edits';
 import { readValues } from '@systole/language/model/values';
 
@@ -109,14 +109,6 @@ async function changeNodes(
   );
   if (committed !== undefined) context.answer({ nodes, ...results[word], version: committed.version }, '');
 }
-
-const outOfStandby = (nodes: readonly string[]): WantedState => ({
-  concerns: () => [],
-  unmet: (report) =>
-    report.nodes
-      .filter(({ name, standby: isStill }) => nodes.includes(name) && isStill === true)
-      .map(({ name }) => `${name} is still in standby`),
-});
 
 export async function fence(context: Context, args: readonly string[]): Promise<void> {
   const [target = '', action = 'reboot'] = args;

@@ -4,7 +4,6 @@ import { type Cib, describeUnreachable, reachabilityIn, servicesOfConfiguration 
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { namesWithin } from '@systole/language/edits/find';
-import { rowsNamed } from '@systole/language/edits/find';
 import * as edits from '@systole/language/edits/move';
 import { clearPlacement } from '@systole/language/edits/placement';
 import { relocateResources } from '@systole/language/edits/restart';
@@ -13,7 +12,7 @@ import { letReplicasCatchUp, refuseBrokenTarget } from '../../shell/broken-repli
 import { changeConfiguration, commit, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { operationFacts, untilFinished, withoutWaiting } from '../../shell/operations.ts';
-import type { WantedState } from '../../shell/wanted-state.ts';
+import { bannedFrom, placedElsewhere } from '@systole/diagnostics/outcome/wanted-state';
 
 const readTarget = async (context: Context, args: readonly string[]): Promise<edits.Target> =>
   edits.readTarget(args, operationFacts(context, await context.client.status()));
@@ -38,10 +37,7 @@ export async function move(context: Context, args: readonly string[]): Promise<v
   if (service !== undefined) warnIfUnreachable(context, latest, service.name, node);
   let ids: readonly string[] = [];
   let planned: Cib | undefined;
-  const hasInstances = configuration.resources.some(
-    (one) => one.id === id && (one.kind === 'clone' || one.kind === 'bundle'),
-  );
-  const wanted = placedElsewhere(target, hasInstances);
+  const wanted = placedElsewhere(new Draft(configuration), target);
   const committed = await changeConfiguration(
     isTemporary ? withoutWaiting(context) : context,
     `resource move ${args.join(' ')}`,
@@ -60,7 +56,7 @@ export async function move(context: Context, args: readonly string[]): Promise<v
   if (committed === undefined || !isTemporary) return;
   context.committed = committed.version;
   try {
-    await untilFinished(context, wanted);
+    await untilFinished(context, committed, wanted);
   } catch (error) {
     if (!(error instanceof SystoleError) || error.code !== 'failed') throw error;
     throw new SystoleError('failed', `${error.message}; for details: systole explain ${id}`, {
@@ -101,29 +97,6 @@ async function effectsOf(
   return textsOf(disturbances(cib, { ...cib, configuration }, present(), names));
 }
 
-const bannedFrom = (id: string, node: string): WantedState => ({
-  concerns: ({ resources }) => rowsNamed(resources, id),
-  resources: [id],
-  unmet: ({ resources }) => (edits.placesOf(resources, id).includes(node) ? [`${id} is still on ${node}`] : []),
-});
-
-/** The resource runs on `node` or, if no node is given, on none of its previous nodes. Other instances may stay where they are. */
-function placedElsewhere({ id, node, at }: edits.Target, hasInstances: boolean): WantedState {
-  const isAsked = (place: string): boolean => (node === undefined ? !at.includes(place) : place === node);
-  return {
-    concerns: ({ resources }) => rowsNamed(resources, id),
-    resources: [id],
-    unmet: ({ resources }) => {
-      const places = edits.placesOf(resources, id);
-      if (hasInstances && node !== undefined && places.includes(node)) return [];
-      if (places.length > 0 && places.every(isAsked)) return [];
-      return [
-        `${namesIn({ resources }).of(id)} ${places.length === 0 ? 'is not running' : `is on ${places.join(', ')}`}`,
-      ];
-    },
-  };
-}
-
 /** Moves all resources to their preferred nodes by suspending stickiness. */
 export async function relocate(context: Context, [action = 'show']: readonly string[]): Promise<void> {
   const plan = async () => {
@@ -136,8 +109,9 @@ export async function relocate(context: Context, [action = 'show']: readonly str
   const { cib, after, moves } = await plan();
   if (action === 'show' || moves.length === 0)
     return context.answer(moves, moves.length === 0 ? 'all resources are on their preferred nodes' : moves.join('\n'));
-  if ((await commit(withoutWaiting(context), 'resource relocate', cib, after)) === undefined) return;
-  await untilFinished(context);
+  const committed = await commit(withoutWaiting(context), 'resource relocate', cib, after);
+  if (committed === undefined) return;
+  await untilFinished(context, committed);
   const { cib: now, moves: left } = await plan();
   const others = now.version.epoch > cib.version.epoch + 2 ? ' (the configuration was changed concurrently)' : '';
   if (left.length > 0)

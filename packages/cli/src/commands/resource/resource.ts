@@ -1,6 +1,5 @@
 /** `systole resource`, except for moves (`move.ts`) and parameter values (`values.ts`). */
 import type { ResourceRow, StatusReport } from '@systole/api';
-import { namesIn } from '@systole/api/resource-names';
 import { failCountName, namedResources, type OperationRecord, resourceIdOf } from '@systole/cib';
 import { rowsNamed } from '@systole/diagnostics/findings/names';
 import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
@@ -14,7 +13,7 @@ import {
   setResourceMeta,
   setRole,
 } from '@systole/language/edits/resource-meta';
-import { notRestarted, restartResources } from '@systole/language/edits/restart';
+import { restartResources } from '@systole/language/edits/restart';
 import { fromConfiguration } from '@systole/language/model/items';
 import { printItems } from '@systole/language/print/print';
 import { noSuch } from '@systole/language/text/suggest';
@@ -24,16 +23,17 @@ import { changeConfiguration, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
 import { operationFacts, untilFinished, withoutWaiting } from '../../shell/operations.ts';
-import { unreached, waitIfAsked } from '../../shell/wait.ts';
+import { waitIfAsked } from '../../shell/wait.ts';
 import {
   promoted,
+  restarted,
   started,
   stopped,
   type Subject,
-  subjectsOf,
+  subjectsNamed,
   type WantedState,
   withoutFailures,
-} from '../../shell/wanted-state.ts';
+} from '@systole/diagnostics/outcome/wanted-state';
 
 // --- queries ---------------------------------------------------------------------------------------------------
 
@@ -173,24 +173,14 @@ export async function restart(context: Context, ids: readonly string[]): Promise
   if (begun === undefined) return;
   context.committed = begun.version;
   const draft = new Draft(begun.cib.configuration);
-  const resources = untagged(draft, ids);
-  await untilFinished(context, started(subjectsOf(draft, resources), before, true));
-  const after = await liveCib(context);
-  const left = notRestarted(begun.cib.status, after.status, namesWithin(draft, resources));
-  if (left.length > 0) {
+  try {
+    await untilFinished(context, begun, restarted(draft, untagged(draft, ids), before, begun.cib));
+  } catch (error) {
+    if (!(error instanceof SystoleError) || error.code !== 'failed') throw error;
     const { stallsOfRestart } = await import('@systole/diagnostics/decision/stalled-restart');
-    const unmet = left.map(({ id, node }) => `${namesIn(before).of(id)} was not stopped on ${node}`);
-    throw await unreached(context, [...stallsOfRestart(begun.cib.configuration, after, present()), ...unmet]);
+    const stalls = stallsOfRestart(begun.cib.configuration, await liveCib(context), present());
+    throw new SystoleError('failed', [error.message, ...stalls].join('; '), { details: error.details });
   }
-  const { needReachable, restartsWith } = await import('../../shell/restart-results.ts');
-  needReachable(context, begun.cib, await context.client.status(), restartsWith(after.configuration, resources));
-  const { shutdownsAbortedSince } = await import('@systole/diagnostics/findings/postgresql');
-  const [aborted] = shutdownsAbortedSince(begun.cib, after);
-  if (aborted !== undefined)
-    throw new SystoleError(
-      'failed',
-      `the restart has finished, but ${aborted.text}: ${aborted.cause}. See: systole status`,
-    );
 }
 
 // --- managing --------------------------------------------------------------------------------------------------
@@ -219,7 +209,8 @@ export const refresh = (context: Context, args: readonly string[]): Promise<void
 
 async function clearHistory(context: Context, args: readonly string[], isWhole: boolean): Promise<void> {
   const [given, node] = args;
-  const { nodes, resources, failures } = await context.client.status();
+  const report = await context.client.status();
+  const { nodes, resources, failures } = report;
   // A guest node's connection has the node's name and is not listed among the resources.
   const isGuest =
     given !== undefined &&
@@ -245,11 +236,7 @@ async function clearHistory(context: Context, args: readonly string[], isWhole: 
       `${name} is offline and cannot be probed: ${kept.join(', ')} may still be running there, so that history is kept`,
     );
   }
-  const subjects = [...new Set(rows.map((row) => row.id))].map((id): Subject => ({
-    id: resourceIdOf(id),
-    kind: 'primitive',
-    isCloned: false,
-  }));
+  const subjects = subjectsNamed(report, resource);
   if (context.options.waitMs !== undefined) await waitIfAsked(context, withoutFailures(subjects, where));
   context.answer({ resources: ids, node: where ?? null }, '');
 }

@@ -3,17 +3,21 @@
  * and this node's `console.may` setting both limit what is allowed.
  */
 import { createHash, createHmac, randomBytes, randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { quorumFacts } from '@systole/admission/lint/split';
-import type { ConsoleCeiling, Done, DoRequest, Draft, Plan, ResourceRow } from '@systole/api';
+import type { ConsoleCeiling, Done, DoRequest, Draft, Plan, RequestOutcome, ResourceRow } from '@systole/api';
 import { type AccessRequest, applyChange, formatVersion } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import type { DraftPlan } from '@systole/diagnostics/questions/plan-draft';
+import { wantedByDraft } from '@systole/diagnostics/outcome/wanted-by-draft';
+import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { defined, ok } from '@systole/kernel';
 import { cleanUpTargets } from '@systole/language/edits/clean-up';
 import type { NodeRequest } from '@systole/node';
 import type { Backend } from './backend.ts';
 import type { CallerAccess } from './caller-access.ts';
 import { isDeploy, planDeploy } from './deploys.ts';
+import { followRequest, snapshotFor } from './follow-request.ts';
 import { presentOf } from './present.ts';
 import { configurationToRestore, interruptsProcedure } from './rollback.ts';
 import { problemsAhead } from './standby-checks.ts';
@@ -26,6 +30,10 @@ const commandMax = 4000;
 const deviceTimeoutMs = 60_000;
 /** Number of completed actions remembered, so that a double click runs an action only once. */
 const doneMax = 1000;
+/** How long the daemon follows an action, which is the default of the shell's `--wait`. */
+const followMs = 3_600_000;
+/** How long one request for an outcome is held. */
+const outcomeWaitMs = 3000;
 
 /** What the caller's session allows. */
 export interface DraftPermissions {
@@ -53,6 +61,8 @@ type Planned =
 export class DraftActions {
   readonly #backend: Backend;
   readonly #done = new Map<string, Promise<Answer>>();
+  /** By the same keys as `#done`. The daemon follows an action even if its page is closed. */
+  readonly #outcomes = new Map<string, Promise<RequestOutcome>>();
   /**
    * Identifies this run of the daemon. For a plan from another node or an earlier run, it is unknown whether it was
    * applied.
@@ -73,17 +83,27 @@ export class DraftActions {
   /** Applies a draft if its plan still matches the one shown. Each `shown` value is applied at most once. */
   do(request: DoRequest, access: CallerAccess, permissions: DraftPermissions): Promise<Answer> {
     const { shown } = request;
-    const key = `${access.caller.user} ${shown}`;
+    const key = keyOf(shown, access);
     const before = this.#done.get(key);
     if (before !== undefined) return before;
     const answered = this.#act(request, access, permissions);
     this.#done.set(key, answered);
     const [oldest] = this.#done.keys();
-    if (this.#done.size > doneMax && oldest !== undefined) this.#done.delete(oldest);
+    if (this.#done.size > doneMax && oldest !== undefined) {
+      this.#done.delete(oldest);
+      this.#outcomes.delete(oldest);
+    }
     // A failed action may be retried.
     const forget = (): boolean => this.#done.delete(key);
     answered.then((answer) => answer.ok || forget(), forget);
     return answered;
+  }
+
+  async outcome(shown: string, access: CallerAccess): Promise<Answer> {
+    const outcome = this.#outcomes.get(keyOf(shown, access));
+    if (outcome !== undefined) return ok(await Promise.race([outcome, sleep(outcomeWaitMs, {}, { ref: false })]));
+    const message = `the outcome is unknown, because the daemon of ${this.#backend.node.self} has not followed this action`;
+    return { ok: false, code: 'notFound', message };
   }
 
   async #act({ draft, shown, again }: DoRequest, access: CallerAccess, permissions: DraftPermissions): Promise<Answer> {
@@ -112,7 +132,8 @@ export class DraftActions {
       return { ok: false, code: 'refused', message: plan.refusal };
     }
     const { user } = access.caller;
-    const { change } = planned.planned;
+    const { change, attributes, forecast } = planned.planned;
+    const before = await snapshotFor(access);
     let done: Done | undefined;
     if (change !== undefined) {
       const answer = await access.request({
@@ -127,10 +148,32 @@ export class DraftActions {
       done = isDeploy(draft) ? { version, runId: planned.runId } : madeAs(version);
     }
     let last: Answer = { ok: true, value: done ?? { version: this.#version } };
+    const answers: Promise<Answer>[] = [];
     for (const request of planned.requests) {
-      last = await this.#execute(request, access);
-      if (!last.ok) break;
+      const answered = access.request(request);
+      answers.push(answered);
+      last = await this.#responseTo(request, answered);
+      if (!last.ok) return last;
     }
+    if (isDeploy(draft)) return last;
+    const edited = change && applyChange(before.cib, change);
+    const after = attributes.reduce(withAttributeUpdate, edited?.ok === true ? edited.value : before.cib);
+    const request = {
+      wanted: wantedByDraft(draft, before),
+      change: forecast && { before, after, forecast },
+      isForced: false,
+    };
+    const outcome = Promise.all(answers)
+      .then(async (all) => {
+        const refusal = all.find((answer) => !answer.ok);
+        if (refusal !== undefined) return failedWith(refusal.message);
+        return await followRequest(this.#backend, access, request, {
+          command: historyText(plan.command),
+          timeoutMs: followMs,
+        });
+      })
+      .catch((error: unknown) => failedWith(`the outcome is unknown: ${String(error)}`));
+    this.#outcomes.set(keyOf(shown, access), outcome);
     return last;
   }
 
@@ -159,8 +202,7 @@ export class DraftActions {
     return formatVersion(this.#backend.node.cib.version);
   }
 
-  async #execute(request: NodeRequest, access: CallerAccess): Promise<Answer> {
-    const answered = access.request(request);
+  async #responseTo(request: NodeRequest, answered: Promise<Answer>): Promise<Answer> {
     if (request.type !== 'fence') {
       const answer = await answered;
       const { reason } = (answer.ok ? (answer.value ?? {}) : {}) as { readonly reason?: string };
@@ -268,6 +310,10 @@ export class DraftActions {
     return { type: 'cleanUp', resource, ...(node === undefined ? {} : { node }) };
   }
 }
+
+const keyOf = (shown: string, { caller }: CallerAccess): string => `${caller.user} ${shown}`;
+
+const failedWith = (text: string): RequestOutcome => ({ isFulfilled: false, text, unmet: [], warnings: [] });
 
 const madeAs = (version: string): Done => ({ version, before: Number(version.split('.')[1]) - 1 });
 

@@ -1,14 +1,19 @@
 /** Routes that read and change the CIB and read earlier configurations. */
 import { checkRequest, type ChangeRequest, type Versioned } from '@systole/api';
-import { type Change, diff, type Origin, type ServiceOrigin } from '@systole/cib';
+import { servicesNamed } from '@systole/diagnostics/outcome/verdict';
+import { checkChangedCib } from '@systole/cib/schema';
+import { applyChange, type Change, diff, type Origin, type ServiceOrigin } from '@systole/cib';
 import { defined, ok, fail, type Result } from '@systole/kernel';
 import type { Backend } from '../request/backend.ts';
 import type { Call, Outcome, SomeHandlers } from '../request/dispatch.ts';
+import { followRequest, snapshotFor } from '../request/follow-request.ts';
+import { askNow } from '../request/present.ts';
 import { invalid } from '../request/respond.ts';
 import { configurationRows, configurationToRestore } from '../request/rollback.ts';
 
-export const cibHandlers = ({ node }: Backend) =>
-  ({
+export function cibHandlers(backend: Backend) {
+  const { node } = backend;
+  return {
     getCib: ({ access }) => ok({ cib: access.cib() }),
     listConfigurations: () => ok({ configurations: configurationRows({ node }) }),
     getConfiguration: ({ query, access }) => {
@@ -20,22 +25,23 @@ export const cibHandlers = ({ node }: Backend) =>
     changeConfiguration: ({ body: { change, ifEpoch, command }, ...call }) => {
       const origin = readOrigin(call.query.origin);
       return origin.ok
-        ? submit(call, change, defined({ ifEpoch, command, origin: origin.value }))
+        ? submit(backend, call, change, defined({ ifEpoch, command, origin: origin.value }))
         : invalid(origin.error);
     },
     replaceConfiguration: ({ body: { configuration, ifEpoch, command }, ...call }) =>
-      submit(call, diff(node.cib, { ...node.cib, configuration }), defined({ ifEpoch, command })),
+      submit(backend, call, diff(node.cib, { ...node.cib, configuration }), defined({ ifEpoch, command })),
     restoreConfiguration: ({ body: { epoch }, ...call }) => {
       const earlier = configurationToRestore({ node }, epoch);
       if (!earlier.ok) return { ok: false, code: 'notFound', message: earlier.error };
-      return submit(call, diff(node.cib, { ...node.cib, configuration: earlier.value }), {
+      return submit(backend, call, diff(node.cib, { ...node.cib, configuration: earlier.value }), {
         command: `undo to ${epoch}`,
         origin: { type: 'undo', epoch },
       });
     },
     setAttributes: { forward: ({ body }) => ({ type: 'setAttributes', ...body }) },
     cleanUp: { forward: ({ body }) => ({ type: 'cleanUp', isWhole: false, ...body }) },
-  }) satisfies SomeHandlers;
+  } satisfies SomeHandlers;
+}
 
 function readOrigin(text: string | undefined): Result<ServiceOrigin | undefined, string> {
   if (text === undefined) return ok(undefined);
@@ -49,18 +55,41 @@ function readOrigin(text: string | undefined): Result<ServiceOrigin | undefined,
 
 /** The node passes the change through admission control. */
 async function submit(
-  { query: { override }, access }: Omit<Call<'changeConfiguration'>, 'body'>,
+  backend: Backend,
+  { query: { override, wait }, access }: Omit<Call<'changeConfiguration'>, 'body'>,
   change: Change,
   options: Pick<ChangeRequest, 'ifEpoch' | 'command'> & { readonly origin?: Origin },
 ): Promise<Outcome<Versioned>> {
   if (override !== undefined && override !== 'force' && override !== 'import')
     return invalid(`override must be force or import, not "${override}"`);
   const { user } = access.caller;
-  return (await access.request({
-    type: 'change',
-    change,
-    user,
-    ...options,
-    ...(override === undefined ? {} : { override }),
-  })) as Outcome<Versioned>;
+  const send = async (): Promise<Outcome<Versioned>> =>
+    (await access.request({
+      type: 'change',
+      change,
+      user,
+      ...options,
+      ...(override && { override }),
+    })) as Outcome<Versioned>;
+  if (wait === undefined) return await send();
+  if (!/^[1-9]\d{0,7}$/.test(wait)) return invalid(`wait must be a number of milliseconds, not "${wait}"`);
+  const [isForced, before] = [override !== undefined, await snapshotFor(access)];
+  const after = applyChange(before.cib, change);
+  // Admission control has the errors for these.
+  if (!after.ok || !checkChangedCib(before.cib, after.value).ok) return await send();
+  const forecast = await askNow(backend, { type: 'forecast', change }, 'systole --dry-run …');
+  if (!forecast.ok) return forecast;
+  const stops = forecast.value.stops.filter((id) => !access.hiddenNames().has(id));
+  if (forecast.value.stops.length > 0 && !isForced) {
+    const message = `this would stop ${servicesNamed(before.status, stops) || 'another service'}; to do so anyway, add override=force`;
+    return { ok: false, code: 'refused', message, details: { stops } };
+  }
+  const answer = await send();
+  if (!answer.ok) return answer;
+  const request = { change: { before, after: after.value, forecast: forecast.value }, isForced };
+  const command = options.command ?? `change ${answer.value.text}`;
+  const outcome = await followRequest(backend, access, request, { command, timeoutMs: Number(wait) });
+  return outcome.isFulfilled
+    ? ok({ ...answer.value, outcome })
+    : { ok: false, code: 'failed', message: outcome.text ?? '', details: { ...outcome } };
 }

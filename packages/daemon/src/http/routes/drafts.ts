@@ -23,6 +23,9 @@ export function draftRoutes(
   postRoute<Draft>(app, consoleRoutes.plan, 'plan', (draft, access, context) =>
     drafts.plan(draft, access, permissionsOf(context)),
   );
+  postRoute<Pick<DoRequest, 'shown'>>(app, consoleRoutes.outcome, 'outcome', ({ shown }, access) =>
+    drafts.outcome(shown, access),
+  );
   postRoute<DoRequest>(app, consoleRoutes.do, 'do', (request, access, context) =>
     drafts.do(request, access, permissionsOf(context)),
   );

@@ -1,10 +1,6 @@
 /** Decides whether a command has caused a failed restart of a hot standby. An unrelated command must not fail because of one. */
-import type { StatusReport } from '@systole/api';
 import type { Cib, Configuration } from '@systole/cib';
-import { affectedBy } from '@systole/diagnostics/decision/remaining-actions';
-import { unreachableSince } from '@systole/diagnostics/decision/unreachable-instances';
-import { SystoleError } from '@systole/kernel';
-import type { Context } from './context.ts';
+import { affectedBy } from '../decision/remaining-actions.ts';
 
 /** Tells whether the difference between two configurations can restart a clone. */
 export function mayRestart({ configuration: before }: Cib, { configuration: after }: Cib): (clone: string) => boolean {
@@ -23,17 +19,4 @@ export function mayRestart({ configuration: before }: Cib, { configuration: afte
 export function restartsWith(configuration: Configuration, ids: readonly string[]): (clone: string) => boolean {
   const isAffected = affectedBy(configuration, ids);
   return (resource) => isAffected({ operation: 'restart', resource });
-}
-
-/** @throws SystoleError `failed` if the command has made an instance unreachable. With `--force`, that is a warning. */
-export function needReachable(
-  context: Context,
-  before: Cib,
-  report: StatusReport,
-  isOwn: (clone: string) => boolean,
-): void {
-  const problems = unreachableSince(before, report).flatMap(({ resource, text }) => (isOwn(resource) ? text : []));
-  if (problems.length > 0 && !context.options.isForced)
-    throw new SystoleError('failed', `the restart has finished, but ${problems.join('; ')}`);
-  for (const text of problems) context.remark(`warning: ${text}`);
 }

@@ -1,7 +1,7 @@
 /** Decides which of a busy cluster's remaining actions a command has to wait for. */
 import type { StatusReport, WaitingAction } from '@systole/api';
 import { type Cib, diff, resourceIdOf } from '@systole/cib';
-import { affectedBy, isActivation, isRecovery } from '@systole/diagnostics/decision/remaining-actions';
+import { affectedBy, isActivation, isRecovery } from '../decision/remaining-actions.ts';
 
 export interface Scope {
   /** The CIB before the command. */
@@ -43,5 +43,5 @@ export function awaitedActions({
 }
 
 /** Includes the id of every resource that a changed element belongs or refers to. */
-const namesChanged = (before: Cib, after: Cib): readonly string[] =>
+export const namesChanged = (before: Cib, after: Cib): readonly string[] =>
   JSON.stringify(diff(before, after).edits).match(/[\p{L}\p{N}_.-]+/gu) ?? [];

@@ -4,14 +4,18 @@
  */
 import type { FailureRow, ResourceRow, StatusReport } from '@systole/api';
 import { namesIn, type ResourceNames } from '@systole/api/resource-names';
-import { resourceIdOf } from '@systole/cib';
+import { allPrimitives, type Cib, type Configuration, resourceIdOf } from '@systole/cib';
 import type { Draft } from '@systole/language/draft/draft';
+import { namesWithin, rowsNamed } from '@systole/language/edits/find';
+import { placesOf, type Target } from '@systole/language/edits/move';
+import { notRestarted } from '@systole/language/edits/restart';
 import { membersOf } from '@systole/language/model/items';
 import { isKnownToRun, isUnavailable, type Service, servicesOf } from '@systole/pe/services';
+import { shutdownsAbortedSince } from '../findings/postgresql.ts';
 
 export interface WantedState {
-  /** Describes each condition that is not met. */
-  readonly unmet: (report: StatusReport) => readonly string[];
+  /** Describes each condition that is not met. Without the CIB, only those that the status shows. */
+  readonly unmet: (report: StatusReport, cib?: Cib) => readonly string[];
   /** The resources that the state applies to. */
   readonly concerns: (report: StatusReport) => readonly ResourceRow[];
   /** The ids of the resources that the command is about. Absent if it may affect any. */
@@ -48,7 +52,7 @@ const isOf = (row: ResourceRow, subject: Subject): boolean =>
 const isActive = ({ role, nodes }: ResourceRow): boolean => role !== 'Stopped' && nodes.length > 0;
 
 /** Counts a subject's running instances, excluding those that are starting or stopping. */
-const placesOf = (report: StatusReport, subject: Subject): number =>
+const instancesOf = (report: StatusReport, subject: Subject): number =>
   report.resources
     .filter((row) => isOf(row, subject) && isKnownToRun(row))
     .reduce((sum, { nodes }) => sum + nodes.length, 0);
@@ -61,7 +65,7 @@ const concerning =
   ({ resources }) =>
     resources.filter((row) => subjects.some((subject) => isOf(row, subject)));
 
-const isUnhealthy = ({ degraded = [], resources }: StatusReport, id: string): boolean => {
+export const isUnhealthy = ({ degraded = [], resources }: StatusReport, id: string): boolean => {
   const sick = degraded.filter(
     ({ resource, healthCheck }) => healthCheck === 'unhealthy' && resourceIdOf(resource) === id,
   );
@@ -69,18 +73,19 @@ const isUnhealthy = ({ degraded = [], resources }: StatusReport, id: string): bo
   return sick.length > 0 && nodes.every((node) => sick.some((one) => one.node === node));
 };
 
-/** Describes the new services that are unhealthy, or down in a way that `hasFailed` accepts. */
-function failedCreations(
+/** Describes the services that are unhealthy, or down in a way that `hasFailed` accepts. */
+function noneFailed(
   subjects: readonly Subject[],
   hasFailed: (service: Service<ResourceRow>, report: StatusReport) => boolean,
+  isNew = true,
 ): WantedState {
   const concerns = concerning(subjects);
   const unmet = (report: StatusReport): readonly string[] =>
     [...servicesOf({ ...report, resources: concerns(report) }).values()].flatMap((service) => {
-      if (isUnhealthy(report, service.name)) return `${service.name} was created, but its health check fails`;
-      return isUnavailable(service) && hasFailed(service, report)
-        ? `${service.name} was created, but is not running`
-        : [];
+      const name = isNew ? `${service.name} was created, but` : namesIn(report).of(service.name);
+      if (isUnhealthy(report, service.name))
+        return `${name} ${isNew ? 'its health check fails' : 'fails its health check'}`;
+      return isUnavailable(service) && hasFailed(service, report) ? `${name} is not running` : [];
     });
   return { concerns, resources: idsOf(subjects), unmet };
 }
@@ -114,13 +119,13 @@ export function started(
     const names = namesIn(report);
     const missing = subjects.flatMap((subject) => {
       const name = names.of(subject.id);
-      const places = placesOf(report, subject);
+      const places = instancesOf(report, subject);
       const { state } = services.get(subject.id) ?? {};
       if (state === 'crash-loop') return [`${name} is in a crash loop`];
       if (isUnhealthy(report, subject.id))
         return [`${names.checkedBy(subject.id)} is running, but its health check fails`];
       if (places === 0) return [`${name} is not running`];
-      const earlier = isRestart && before !== undefined ? placesOf(before, subject) : 0;
+      const earlier = isRestart && before !== undefined ? instancesOf(before, subject) : 0;
       return places < earlier ? [`${name} has ${places} of ${earlier} instances running`] : [];
     });
     const failed = concerns(report)
@@ -132,28 +137,50 @@ export function started(
   return { concerns, resources: idsOf(subjects), unmet };
 }
 
-/** The new primitive is not down because it failed. One that only waits for a later constraint is fine. */
-export const created = (id: string): WantedState =>
-  failedCreations([{ id, kind: 'primitive', isCloned: false }], hasFailures);
+/** No new primitive is down because it failed. One that only waits for a later constraint is fine. */
+export function created(before: Configuration, after: Configuration): WantedState {
+  const known = new Set(allPrimitives(before.resources).map(({ id }) => id));
+  const added = allPrimitives(after.resources).filter(({ id }) => !known.has(id));
+  return noneFailed(
+    added.map(({ id }) => asSubject(id)),
+    hasFailures,
+  );
+}
+
+const asSubject = (id: string): Subject => ({ id: resourceIdOf(id), kind: 'primitive', isCloned: false });
+
+/** The primitives that a name refers to or, without one, all of them. */
+export const subjectsNamed = ({ resources }: StatusReport, name: string | undefined): readonly Subject[] =>
+  [...new Set((name === undefined ? resources : rowsNamed(resources, name)).map(({ id }) => id))].map(asSubject);
 
 const hasFailures = ({ name, rows }: Service<ResourceRow>, { failures }: StatusReport): boolean =>
   rows[0]?.failedProbes !== undefined || failures.some((one) => isFailureOf(one, name));
 
-/** None of the new resources is down, unless they wait for a primary: many agents choose one only in a later monitor. */
-export const deployed = (subjects: readonly Subject[]): WantedState =>
-  failedCreations(subjects, (service, report) => {
-    const services = servicesOf({ ...report, resources: concerning(subjects)(report) });
-    return hasFailures(service, report) || services.values().every(({ state }) => state !== 'no-primary');
-  });
+/** None of the resources is down, unless they wait for a primary: many agents choose one only in a later monitor. */
+export const deployed = (subjects: readonly Subject[], isNew = true): WantedState =>
+  noneFailed(
+    subjects,
+    (service, report) => {
+      const services = servicesOf({ ...report, resources: concerning(subjects)(report) });
+      return hasFailures(service, report) || services.values().every(({ state }) => state !== 'no-primary');
+    },
+    isNew,
+  );
 
-/** None of these primitives is down, unless the same change has stopped it on purpose. */
-export function notLost(ids: readonly string[]): WantedState {
-  const concerns = concerning(ids.map((id): Subject => ({ id, kind: 'primitive', isCloned: false })));
-  const unmet: WantedState['unmet'] = (report) =>
-    [...servicesOf(report).values()]
-      .filter((service) => ids.includes(service.name) && isUnavailable(service))
-      .map(({ name }) => `${namesIn(report).of(name)} is not running`);
-  return { concerns, unmet };
+/** The resources have been stopped, and run again. `draft` and `cib` are the configuration and the CIB before the restart. */
+export function restarted(draft: Draft, ids: readonly string[], before: StatusReport, cib: Cib): WantedState {
+  const running = started(subjectsOf(draft, ids), before, true);
+  const unmet: WantedState['unmet'] = (report, now) => {
+    const down = running.unmet(report);
+    if (now === undefined || down.length > 0) return down;
+    return [
+      ...notRestarted(cib.status, now.status, namesWithin(draft, ids)).map(
+        ({ id, node }) => `${namesIn(before).of(id)} was not stopped on ${node}`,
+      ),
+      ...shutdownsAbortedSince(cib, now).map(({ text, cause }) => `${text}: ${cause}`),
+    ];
+  };
+  return { ...running, unmet };
 }
 
 /** No subject has failed again since the cleanup. */
@@ -176,18 +203,20 @@ export function withoutFailures(subjects: readonly Subject[], node: string | und
 
 const isFailureOf = ({ resource }: FailureRow, id: string): boolean => resourceIdOf(resource) === resourceIdOf(id);
 
-const describeFailure = ({ resource, node, operation, reason }: FailureRow, names: ResourceNames): string =>
+export const describeFailure = ({ resource, node, operation, reason }: FailureRow, names: ResourceNames): string =>
   `${names.operation(resource, operation)} of ${names.of(resource)} on ${node} failed${reason === undefined ? '' : `: ${reason}`}`;
 
-/** Describes the failures whose count has increased since `before`. */
-function newFailures(subjects: readonly Subject[], before: StatusReport, after: StatusReport): readonly string[] {
+/** The failures whose count has increased since `before`. */
+export function failuresSince(before: StatusReport, after: StatusReport): readonly FailureRow[] {
   const isSame = (a: FailureRow, b: FailureRow): boolean =>
     a.resource === b.resource && a.node === b.node && a.operation === b.operation && a.intervalMs === b.intervalMs;
-  return after.failures
-    .filter((one) => subjects.some(({ id }) => isFailureOf(one, id)))
-    .filter((one) => one.count > (before.failures.find((each) => isSame(each, one))?.count ?? 0))
-    .map((one) => describeFailure(one, namesIn(after)));
+  return after.failures.filter((one) => one.count > (before.failures.find((each) => isSame(each, one))?.count ?? 0));
 }
+
+const newFailures = (subjects: readonly Subject[], before: StatusReport, after: StatusReport): readonly string[] =>
+  failuresSince(before, after)
+    .filter((one) => subjects.some(({ id }) => isFailureOf(one, id)))
+    .map((one) => describeFailure(one, namesIn(after)));
 
 /** At least one instance is promoted or, if `isWanted` is false, none is. */
 export function promoted(subjects: readonly Subject[], isWanted: boolean): WantedState {
@@ -213,5 +242,37 @@ export function emptied(nodes: readonly string[]): WantedState {
     concerns,
     unmet: (report) =>
       concerns(report).map((row) => `${namesIn(report).of(row.id)} is still running on ${row.nodes.join(', ')}`),
+  };
+}
+
+export const outOfStandby = (nodes: readonly string[]): WantedState => ({
+  concerns: () => [],
+  unmet: (report) =>
+    report.nodes
+      .filter(({ name, standby: isStill }) => nodes.includes(name) && isStill === true)
+      .map(({ name }) => `${name} is still in standby`),
+});
+
+export const bannedFrom = (id: string, node: string): WantedState => ({
+  concerns: ({ resources }) => rowsNamed(resources, id),
+  resources: [id],
+  unmet: ({ resources }) => (placesOf(resources, id).includes(node) ? [`${id} is still on ${node}`] : []),
+});
+
+/** The resource runs on `node` or, if no node is given, on none of its previous nodes. Other instances may stay where they are. */
+export function placedElsewhere(draft: Draft, { id, node, at }: Target): WantedState {
+  const hasInstances = ['clone', 'bundle'].includes(draft.find(id)?.kind ?? '');
+  const isAsked = (place: string): boolean => (node === undefined ? !at.includes(place) : place === node);
+  return {
+    concerns: ({ resources }) => rowsNamed(resources, id),
+    resources: [id],
+    unmet: ({ resources }) => {
+      const places = placesOf(resources, id);
+      if (hasInstances && node !== undefined && places.includes(node)) return [];
+      if (places.length > 0 && places.every(isAsked)) return [];
+      return [
+        `${namesIn({ resources }).of(id)} ${places.length === 0 ? 'is not running' : `is on ${places.join(', ')}`}`,
+      ];
+    },
   };
 }

@@ -1,7 +1,7 @@
 import { emptyCib } from '@systole/cib';
 import { expect, test } from 'vitest';
-import { configured } from '../../diagnostics/test/support.ts';
-import { mayRestart } from '../src/shell/restart-results.ts';
+import { configured } from '../support.ts';
+import { mayRestart } from '../../src/outcome/restart-results.ts';
 
 const before = configured(`
 primitive app ocf:heartbeat:Dummy params v=1

@@ -1,0 +1,48 @@
+/** Refuses a change that would stop a service that it does not ask to stop. */
+import type { Cib } from '@systole/cib';
+import { disturbances, namesInPlan } from '@systole/diagnostics/decision/plan';
+import { forecastOf } from '@systole/diagnostics/outcome/forecast';
+import { type PlannedChange, servicesNamed } from '@systole/diagnostics/outcome/verdict';
+import { withQuorum } from '@systole/cib';
+import { indented, SystoleError } from '@systole/kernel';
+import { present, setTimeZone } from '../host/time-zone.ts';
+import { admitLocally } from './admission.ts';
+import type { Context } from './context.ts';
+
+/**
+ * @param isAccepted The command is forced, or the operator has seen the plan and confirmed it.
+ * @throws SystoleError `refused`, except in a dry run, which warns.
+ */
+export async function planChange(
+  context: Context,
+  before: Cib,
+  after: Cib,
+  isAccepted: boolean,
+): Promise<PlannedChange> {
+  const status = await context.client.status();
+  setTimeZone(status.timeZone);
+  // Nothing can be predicted from the part of a CIB that ACLs let the user read.
+  const forecast =
+    status.isPartial === true
+      ? { touched: status.resources.map(({ id }) => id), stops: [] }
+      : forecastOf(before, after, present());
+  const planned = { before: { cib: before, status }, after, forecast };
+  if (forecast.stops.length === 0 || isAccepted) return planned;
+  const text = `this would stop ${servicesNamed(status, forecast.stops)}`;
+  if (context.options.isDryRun) {
+    context.remark(`warning: ${text}, so it requires --force`);
+    return planned;
+  }
+  // An invalid change has a more useful error.
+  await admitLocally(before, after, undefined);
+  const steps = disturbances(withQuorum(before, true), withQuorum(after, true), present(), namesInPlan(before, after))
+    .filter(({ resource = '' }) => forecast.stops.includes(resource))
+    .map((step) => step.text);
+  throw new SystoleError(
+    'refused',
+    `${text}; nothing was changed:${indented(steps)}\nTo stop it anyway, use --force.`,
+    {
+      details: { stops: forecast.stops },
+    },
+  );
+}

@@ -1,0 +1,122 @@
+/** Follows a request until there is a verdict, and rolls back a change that has stopped a service. */
+import type { RequestOutcome } from '@systole/api';
+import { type Change, type Cib, diff, pendingOperations, resourceIdOf, unconditionalValues } from '@systole/cib';
+import { SystoleError } from '@systole/kernel';
+import type { AttributeUpdate } from '@systole/language/edits/operation';
+import { rowsNamed } from '@systole/language/edits/find';
+import { toleratedInterruptionMs } from '@systole/pe/services';
+import {
+  type PlannedChange,
+  type Request,
+  servicesNamed,
+  type Snapshot,
+  stillDown,
+  type Verdict,
+  verdictOf,
+  withUnmet,
+} from './verdict.ts';
+
+/** The cluster, as the shell or the daemon reaches it. Its methods throw a SystoleError if they fail. */
+export interface ClusterPort {
+  /** Waits for the actions that a change from `before` has caused, or only for those about `resources`. */
+  readonly untilDone: (before: Cib | undefined, resources: readonly string[] | undefined) => Promise<void>;
+  readonly observe: () => Promise<Snapshot>;
+  readonly pause: (ms: number) => Promise<unknown>;
+  /** Must relax validation, because the earlier configuration may break a rule that is newer than it. */
+  readonly rollBack: (change: Change) => Promise<unknown>;
+  readonly setAttributes: (update: AttributeUpdate) => Promise<unknown>;
+  readonly cleanUp: (resource: string) => Promise<unknown>;
+}
+
+const pollMs = 500;
+
+export async function follow(cluster: ClusterPort, request: Request): Promise<RequestOutcome> {
+  const { change, wanted } = request;
+  const resources = wanted?.resources && [...wanted.resources, ...(change?.forecast.touched ?? [])];
+  await cluster.untilDone(change?.before.cib, resources);
+  const verdict = await observeUntil(
+    cluster,
+    (now) => verdictOf(request, now),
+    // Without a failure, a service may only be waiting for an agent: for a promotion score, or for a node attribute.
+    ({ lost, failures }) => lost.length === 0 || failures.length > 0,
+  );
+  const { headline, unmet, lost, warnings } = verdict;
+  if (headline === undefined) return { isFulfilled: true, unmet, warnings };
+  const failed = { isFulfilled: false, text: withUnmet(headline, unmet), unmet, warnings };
+  if (change === undefined || !mayRollBack(change, lost)) return failed;
+  try {
+    const result = await rollBack(cluster, change, verdict);
+    return { ...failed, text: `${failed.text}. It was rolled back, ${result}`, isRolledBack: true };
+  } catch (error) {
+    if (!(error instanceof SystoleError)) throw error;
+    return { ...failed, text: `${failed.text}. The rollback did not finish: ${error.message}` };
+  }
+}
+
+/** An interruption that outlasts this loop is an outage. */
+async function observeUntil<T>(
+  cluster: ClusterPort,
+  judge: (now: Snapshot) => T,
+  isFinal: (result: T) => boolean,
+): Promise<T> {
+  for (let waitedMs = 0; ; waitedMs += pollMs) {
+    const now = await cluster.observe();
+    const result = judge(now);
+    if (isFinal(result)) return result;
+    if (waitedMs >= toleratedInterruptionMs) {
+      await cluster.untilDone(undefined, undefined);
+      return judge(await cluster.observe());
+    }
+    await cluster.pause(pollMs);
+  }
+}
+
+/** A restart leaves nothing to roll back, and a return to maintenance would prevent the recovery. */
+function mayRollBack({ before, after }: PlannedChange, lost: readonly string[]): boolean {
+  const restarts = ({ configuration }: Cib): number =>
+    pendingOperations(configuration).filter(({ kind }) => kind === 'restart').length;
+  const wasManaged = (id: string): boolean => rowsNamed(before.status.resources, id).every(({ managed }) => managed);
+  return lost.some(wasManaged) && restarts(after) <= restarts(before.cib);
+}
+
+async function rollBack(cluster: ClusterPort, { before, after }: PlannedChange, verdict: Verdict): Promise<string> {
+  const { cib } = await cluster.observe();
+  // The cluster removes the constraints of a move by itself.
+  const isUndone = diff(cib, { ...cib, configuration: before.cib.configuration }).edits.length === 0;
+  const inverse = diff(after, { ...after, configuration: before.cib.configuration });
+  if (!isUndone && inverse.edits.length > 0) await cluster.rollBack(inverse);
+  for (const update of earlierAttributes(before.cib, after)) await cluster.setAttributes(update);
+  for (const resource of brokenByChange(before, verdict)) await cluster.cleanUp(resource);
+  const { lost } = verdict;
+  await cluster.untilDone(after, lost);
+  const down = await observeUntil(
+    cluster,
+    ({ status }) => stillDown(status, lost),
+    (ids) => ids.length === 0,
+  );
+  return down.length === 0
+    ? `and ${servicesNamed(before.status, lost)} recovered`
+    : `but ${servicesNamed(before.status, down)} did not recover; see systole status`;
+}
+
+/**
+ * A resource that has failed even where it used to work was broken by the change, so its failures must not delay its return. Failures
+ * on other nodes only are faults of those nodes, and stay. So does a failed stop, after which the resource may still be running.
+ */
+function brokenByChange({ status }: Snapshot, { failures }: Verdict): readonly string[] {
+  return [...Map.groupBy(failures, ({ resource }) => resourceIdOf(resource))].flatMap(([id, own]) => {
+    const homes = rowsNamed(status.resources, id).flatMap(({ nodes }) => nodes);
+    return own.some(({ node }) => homes.includes(node)) && own.every(({ operation }) => operation !== 'stop') ? id : [];
+  });
+}
+
+/** The updates that revert the transient attributes of `after`, such as a standby until the next reboot. */
+function earlierAttributes(before: Cib, after: Cib): readonly AttributeUpdate[] {
+  return after.status.nodes.flatMap(({ id, name: node = id, transientAttributes }) => {
+    const old = unconditionalValues(before.status.nodes.find((one) => one.id === id)?.transientAttributes ?? []);
+    const now = unconditionalValues(transientAttributes);
+    const names = [...old.keys(), ...now.keys()].filter((name) => old.get(name) !== now.get(name));
+    const values = Object.fromEntries(names.map((name) => [name, old.get(name) ?? null]));
+    return names.length === 0 ? [] : [{ node, values }];
+  });
+}

@@ -1,0 +1,31 @@
+/** Predicts which running services a change would stop. This runs the policy engine. */
+import { type Cib, pendingOperations, policyInput, resourceIdOf, withoutOperations, withQuorum } from '@systole/cib';
+import { readClusterState, servicesIn } from '@systole/pe';
+import { plannedChanges, type Present } from '../decision/plan.ts';
+import { affectedBy } from '../decision/remaining-actions.ts';
+import { settled } from '../decision/stranded-services.ts';
+import { lostServices, type Services } from './lost-services.ts';
+import type { Forecast } from './verdict.ts';
+
+export function forecastOf(before: Cib, after: Cib, present: Present): Forecast {
+  const servicesOf = (cib: Cib): Services => servicesIn(readClusterState(policyInput(cib, 'recorded'), present));
+  const now = servicesOf(withQuorum(before, true));
+  if (!now.values().some(({ state }) => state === 'up')) return { touched: [], stops: [] };
+  const touched = plannedChanges(withQuorum(after, true), present).flatMap(({ rsc }) => (rsc ? resourceIdOf(rsc) : []));
+  if (touched.length === 0) return { touched, stops: [] };
+  const predicted = servicesOf(settled(atRest(after), present));
+  // Many agents name a successor only once the primary has gone, so a missing primary cannot be predicted.
+  const undecided = [...predicted.values()].filter(({ state }) => state === 'no-primary').map(({ name }) => name);
+  const isUndecided = affectedBy(after.configuration, undecided);
+  const lost = lostServices(now, predicted, after.configuration).filter(
+    (resource) => !isUndecided({ operation: 'stop', resource }),
+  );
+  const anyway = lost.length === 0 ? now : servicesOf(settled(atRest(before), present));
+  return { touched, stops: lost.filter((name) => anyway.get(name)?.state === 'up') };
+}
+
+/** A restart stops its resources only for a moment. */
+function atRest(cib: Cib): Cib {
+  const restarts = pendingOperations(cib.configuration).filter(({ kind }) => kind === 'restart');
+  return withQuorum({ ...cib, configuration: withoutOperations(cib.configuration, restarts) }, true);
+}

@@ -1,0 +1,114 @@
+/** The shell, the API and the console report success only if a request was fulfilled, and stop no service that they were not asked to. */
+import { consoleRoutes, type Plan, routes } from '@systole/api';
+import { expect, test } from 'vitest';
+import { configured } from '../../packages/diagnostics/test/support.ts';
+import { OperatedCluster } from './operated-cluster.ts';
+
+const file = `
+property fencing-enabled=false
+primitive web ocf:heartbeat:Dummy params state=good op monitor interval=10s
+location home web 100: n1
+`;
+
+async function serving(more = ''): Promise<OperatedCluster> {
+  const cluster = new OperatedCluster();
+  expect(await cluster.shell('--wait apply -', file + more)).toBeUndefined();
+  expect(cluster.running).toContain('web on n1');
+  return cluster;
+}
+
+const changed = (cluster: OperatedCluster, text: string) => ({
+  configuration: configured(text, cluster.nodes.node('n1').cib.configuration),
+});
+
+/** Each returns the error, if there is one. */
+const drains = {
+  shell: (cluster: OperatedCluster) => cluster.shell('--wait node standby n1'),
+  'shell, until the next reboot': (cluster: OperatedCluster) => cluster.shell('--wait node standby n1 reboot'),
+  console: async (cluster: OperatedCluster) => (await cluster.consoleOutcome({ lines: ['node standby n1'] })).text,
+  api: async (cluster: OperatedCluster) => {
+    const body = changed(cluster, 'location away web -inf: n1');
+    return (await cluster.post(`${routes.replaceConfiguration.path}?wait=60000`, body)).error?.message;
+  },
+};
+
+test.for(Object.entries(drains))('a drain is rolled back if the service starts nowhere else: %s', async ([, drain]) => {
+  const cluster = await serving();
+  cluster.failsToStart = (_, node) => node !== 'n1';
+  expect(await drain(cluster)).toMatch(
+    /^the change stopped web: start of web on n2 failed.* rolled back, and web recovered$/,
+  );
+  expect([...cluster.running]).toEqual(['web on n1']);
+  expect(cluster.configuration).not.toMatch(/standby=on|away/);
+});
+
+test.for(Object.entries(drains))(
+  'a drain succeeds if the second candidate starts the service: %s',
+  async ([, drain]) => {
+    const cluster = await serving();
+    cluster.failsToStart = (_, node) => node === 'n2';
+    expect(await drain(cluster)).toBeUndefined();
+    expect([...cluster.running]).toEqual(['web on n3']);
+  },
+);
+
+test('a forced drain is not rolled back', async () => {
+  const cluster = await serving();
+  cluster.failsToStart = () => true;
+  expect(await cluster.shell('--force --wait node standby n1')).toBeUndefined();
+  expect(cluster.configuration).toContain('standby=on');
+});
+
+test('a file that breaks a running service is rolled back', async () => {
+  const cluster = await serving();
+  cluster.failsToStart = () => cluster.configuration.includes('typo');
+  expect(await cluster.shell('--wait apply -', file.replace('good', 'typo'))).toContain(
+    'rolled back, and web recovered',
+  );
+  expect([...cluster.running]).toEqual(['web on n1']);
+  expect(
+    cluster.nodes.node('n1').cib.status.nodes.flatMap((node) => JSON.stringify(node).match(/fail-count/) ?? []),
+  ).toEqual([]);
+});
+
+test('apply fails for as long as a resource of the file is down', async () => {
+  const cluster = await serving();
+  cluster.failsToStart = (resource) => resource === 'db';
+  for (const _attempt of [1, 2])
+    expect(await cluster.shell('--wait apply -', `${file}primitive db ocf:heartbeat:Dummy`)).toContain(
+      'db is not running',
+    );
+  expect(await cluster.shell('--wait configure primitive other ocf:heartbeat:Dummy')).toBeUndefined();
+});
+
+test('a predictable stop of another service requires force', async () => {
+  const cluster = await serving('primitive db ocf:heartbeat:Dummy\norder db-first Mandatory: db web');
+  for (const line of [
+    'node standby n1 n2 n3',
+    'resource stop db',
+    'configure location never db rule -inf: defined #uname',
+  ])
+    expect(await cluster.shell(line)).toMatch(/^this would stop .*web.*; nothing was changed/);
+  const body = changed(cluster, 'property symmetric-cluster=false');
+  const { error } = await cluster.post(`${routes.replaceConfiguration.path}?wait=60000`, body);
+  expect(error?.message).toContain('override=force');
+  expect(await cluster.post<Plan>(consoleRoutes.plan, { lines: ['resource stop db'] })).toMatchObject({ asks: 'name' });
+  expect(cluster.actions.filter((action) => action.startsWith('stop'))).toEqual([]);
+  expect(await cluster.shell('--wait resource restart db')).toBeUndefined();
+  expect(await cluster.shell('--wait resource stop db web')).toBeUndefined();
+});
+
+test('stopping part of a service stops the rest without force', async () => {
+  const cluster = await serving('primitive disk ocf:heartbeat:Dummy\ngroup site disk web');
+  expect(await cluster.shell('--wait resource stop disk')).toBeUndefined();
+  expect([...cluster.running]).toEqual([]);
+});
+
+test("the console reports what the shell would: a move that ends elsewhere, and an unmanaged resource's stop", async () => {
+  const cluster = await serving();
+  cluster.failsToStart = (_, node) => node === 'n2';
+  expect(await cluster.consoleOutcome({ lines: ['resource move web n2'] })).toMatchObject({ unmet: ['web is on n1'] });
+  await cluster.shell('resource unmanage web');
+  for (const verb of ['restart', 'stop'])
+    expect(await cluster.consoleOutcome({ lines: [`resource ${verb} web`] })).toMatchObject({ isFulfilled: false });
+});
