@@ -161,7 +161,7 @@ describe.for(ways)('the console, by %s', { ...skipIf(unmet, notHere), timeout: 4
 
   flow('explains why a service is not running, and removes the ban', async () => {
     await root.navigate('Services');
-    for (const node of nodes) await cluster.lab.systole('n1', 'resource', 'ban', 'www', node);
+    for (const node of nodes) await cluster.lab.systole('n1', '--force', 'resource', 'ban', 'www', node);
     await root.sees('www is not running');
     await root.follow('Details of www');
     await root.sees(/cli-ban-www-on-n1/);

@@ -108,7 +108,8 @@ test(
     const isDown =
       'max by (cluster, resource) (systole_resource_running) == 0 and max by (cluster, resource) (systole_resource_wanted) == 1';
     expect(await query(isDown)).toEqual([]);
-    for (const node of nodes) await lab.systole('n1', 'configure', 'location', `not-${node}`, 'www', '-inf:', node);
+    for (const node of nodes)
+      await lab.systole('n1', '--force', 'configure', 'location', `not-${node}`, 'www', '-inf:', node);
     await until('Prometheus sees that www runs nowhere', async () => (await query(isDown)).length === 1);
 
     // The console has its own port, although the same process serves it.

@@ -35,7 +35,7 @@ describe('a service that runs nowhere', skipIf(notHere), () => {
     expect(await alerts(2)).toEqual(['db 7', 'db 0']);
     expect(await status()).not.toContain('db is not working');
 
-    await lab.systole('n1', 'resource', 'ban', 'web', 'n1');
+    await lab.systole('n1', '--force', 'resource', 'ban', 'web', 'n1');
     await alerts(3);
     await lab.systole('n1', 'resource', 'clear', 'web');
     expect(await alerts(4)).toEqual(['db 7', 'db 0', 'web 7', 'web 0']);

@@ -82,7 +82,7 @@ describe('a restore beside production', skipIf(tooSlow, notHere), () => {
     expect([await serving(lab, nodes), await serving(lab, spares)]).toEqual([2, 0]);
   });
 
-  test('replaces it once the configuration is loaded, and can be reverted', async () => {
+  test('replaces it only if forced, and can be reverted', async () => {
     await using cluster = await openProduction();
     const { lab } = cluster;
     await cluster.runsOn('b');
@@ -96,7 +96,9 @@ describe('a restore beside production', skipIf(tooSlow, notHere), () => {
     expect(await serving(lab, nodes)).toBe(2);
 
     const logStart = lab.log.length;
-    await lab.systole('d1', 'restore', backup);
+    expect((await lab.trySystole('d1', ['restore', backup])).stderr).toContain('the old cluster still responds');
+    expect(await serving(lab, nodes)).toBe(2);
+    await lab.systole('d1', '--force', 'restore', backup);
     await lab.until('the old nodes stop their resources', async () => (await serving(lab, nodes)) === 0, 30_000);
     for (const node of nodes) {
       expect((await lab.trySystole(node, ['status'])).stdout).toContain('is kept out');

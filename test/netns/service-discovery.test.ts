@@ -94,7 +94,8 @@ describe('service discovery', skipIf(tooSlow, notHere, needs('dpkg-deb', 'setpri
     expect(await must('n1', 'systole --dry-run node standby n1')).toContain(
       'work would move to n2, but /srv/work is not installed there; no other node can run work',
     );
-    expect(await must('n1', 'systole --wait node standby n1')).toMatch(/has an error: .*work/);
+    expect(await run('n1', 'systole --wait node standby n1')).toContain('nothing was changed');
+    expect(await must('n1', 'systole --force --wait node standby n1')).toMatch(/has an error: .*work/);
     expect(await run('n1', 'pgrep -cu worker')).toMatch(/^0/);
     await must('n1', 'systole --wait node online n1 && systole --wait resource cleanup work');
     await must('n1', 'systole --wait resource maintenance work on');

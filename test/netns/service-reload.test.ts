@@ -76,6 +76,12 @@ describe('service reload', skipIf(tooSlow, notHere, needs('nginx', 'openssl', 'c
     });
     await must(holder, 'rm /etc/nginx/conf.d/broken.conf');
 
+    // The configuration check passes, but nginx cannot bind the port.
+    await onAll(`systemd-run --unit=squatter openssl s_server -accept 8443 -cert ${shared}/new.pem -www`);
+    await onAll(`echo 'server { listen 8443; }' >/etc/nginx/conf.d/taken.conf`);
+    expect(await reload('web')).toMatchObject({ code: 1, stdout: expect.stringContaining('no new worker processes') });
+    await onAll('rm /etc/nginx/conf.d/taken.conf');
+
     // nginx keeps port 80, so the health check passes.
     await onAll(`sed -i 's/listen 443/listen [::1]:443/' /etc/nginx/conf.d/shop.conf`);
     expect(await reload('web')).toMatchObject({
@@ -88,7 +94,9 @@ describe('service reload', skipIf(tooSlow, notHere, needs('nginx', 'openssl', 'c
     await must('n1', `systole --wait configure load update - <<'END'\n${workers}\nEND`);
     const invocations = () => onAll('systemctl show -p InvocationID nginx worker');
     const before = await invocations();
-    expect((await reload('workers')).stdout).toMatch(/idle\.service cannot be reloaded.*reloaded on n1, then on n2/s);
+    expect((await reload('workers')).stdout).toMatch(
+      /idle\.service cannot be reloaded.*reloaded on n1, then on n2.*Unconfirmed/s,
+    );
     expect(await invocations()).toEqual(before);
     expect(JSON.parse(await must('n1', 'systole --json status'))).toMatchObject({ failures: [] });
 

@@ -64,7 +64,7 @@ class Trial {
         await this.#cluster.trySh(node, `kill -CONT ${pid}; pkill -CONT -P ${pid}`);
     const steps = [
       'resource refresh',
-      `resource stop ${resource}`,
+      `--force resource stop ${resource}`,
       `resource cleanup ${resource}`,
       `resource start ${resource}`,
     ];

@@ -112,3 +112,19 @@ test("the console reports what the shell would: a move that ends elsewhere, and 
   for (const verb of ['restart', 'stop'])
     expect(await cluster.consoleOutcome({ lines: [`resource ${verb} web`] })).toMatchObject({ isFulfilled: false });
 });
+
+test("a truncated duration is refused, except from Pacemaker's tools and in an import", async () => {
+  const cluster = await serving();
+  expect(await cluster.shell('configure op_defaults timeout=1m30s')).toContain('write 90s');
+  expect(await cluster.tool('crm_resource -r web --meta -p failure-timeout -v 1m30s')).toBeUndefined();
+  const body = changed(cluster, 'op_defaults timeout=1m30s');
+  expect((await cluster.post(`${routes.replaceConfiguration.path}?override=import`, body)).error).toBeUndefined();
+  expect(await cluster.shell('node standby n3')).toBeUndefined();
+});
+
+test('a service without a running monitor is not healthy for long', async () => {
+  const cluster = await serving('primitive blind ocf:heartbeat:Dummy op monitor interval=10s enabled=false');
+  cluster.nodes.run(20_000);
+  expect(await cluster.shell('status simple')).toBe('exit status 1');
+  expect(cluster.output.out).toMatch(/blind is not monitored.* 1 of 2 services healthy/);
+});

@@ -40,6 +40,8 @@ export interface AdmissionFacts {
   /** The verdicts of our own agents on what `parametersToValidate` names. Absent: they are not asked. */
   readonly validate?: Validate;
   readonly override?: Override;
+  /** The change comes from one of Pacemaker's tools. */
+  readonly isFromTool?: boolean;
   /** Absent: changes of replicated volumes are not checked. */
   readonly source?: ChangeSource;
   /** Present if the configuration has changed since the author read it: returns the result that they expected. */
@@ -63,7 +65,9 @@ export function admitChange(before: Cib, after: Cib, facts: AdmissionFacts): Adm
     return { errors: checked.error.map(schemaViolation), warnings: [], code: 'invalid', problems: checked.error };
   const { errors, warnings } = decide(
     [
-      ...ruleViolations(before, after, facts),
+      ...ruleViolations(before, after, facts).map(({ isAcceptedByPacemaker, ...violation }): Violation =>
+        isAcceptedByPacemaker && facts.isFromTool === true ? { ...violation, level: 'warning' } : violation,
+      ),
       ...sizeViolations(before, after, facts),
       ...ticketViolations(before.status.tickets, after.status.tickets),
     ],

@@ -26,6 +26,8 @@ export interface ReloadResult {
   readonly units: readonly string[];
   /** Its units that cannot, and its resources that are not systemd units. */
   readonly unsupported: readonly string[];
+  /** The units that have shown that they use the new configuration. */
+  readonly confirmed?: readonly string[];
   /** Present if the client probes cannot reach the instance after its reload. */
   readonly unreachable?: { readonly reason: 'not-listening' | 'no-answer' | 'http-error'; readonly cause: string };
 }

@@ -32,7 +32,7 @@ export interface ServiceRow {
   readonly state: (typeof serviceStates)[number];
   /** Why it is not healthy: `failed on n2`, `db has no primary`. */
   readonly reason?: string;
-  /** It is `unknown` only because no monitor runs during maintenance. */
+  /** It is `unknown` only because no monitor runs, as during maintenance. */
   readonly isUnmonitored?: true;
   /** It is unavailable after it has been in service, as opposed to being new or starting after a deliberate stop. */
   readonly isInterrupted?: true;
@@ -93,7 +93,7 @@ export interface ServiceClients {
 export interface ServiceInstance {
   readonly node: string;
   readonly state: (typeof instanceStates)[number];
-  /** It is `unknown` only because no monitor runs during maintenance. */
+  /** It is `unknown` only because no monitor runs, as during maintenance. */
   readonly isUnmonitored?: true;
   /** For a promotable clone. */
   readonly role?: 'primary' | 'replica';

@@ -379,6 +379,11 @@ export interface ResourceRow {
   readonly ticket?: string;
   /** For a resource with the flag `outside-time-rule`, the location constraint that keeps it stopped at this time. */
   readonly timeRule?: string;
+  /**
+   * Present if the resource is thought to be running, but nothing shows that it still is: its remote or guest node is `disconnected`, or
+   * it is `unmonitored`. Its last result counts until `since`, in milliseconds since the Unix epoch.
+   */
+  readonly unverified?: { readonly cause: 'disconnected' | 'unmonitored'; readonly since: number };
   /** Set on an unpromoted instance if none is meant to be promoted, for example at a passive site. */
   readonly isPassive?: true;
   /** For a running, unpromoted instance whose agent reports it, and for both copies of a replicated volume. */

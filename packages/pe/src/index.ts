@@ -39,7 +39,7 @@ export { impactOf } from './rolling/rolls.ts';
 export { impairedStandbysIn, startBlockers } from './explain/standby-report.ts';
 export { readClusterState } from './observe/read-cluster-state.ts';
 export { isActive, pendingRole, reportStatus, type StatusReport } from './report/status-report.ts';
-export { observedRows, servicesIn } from './report/observed-rows.ts';
+export { evidenceMissingFor, observedRows, servicesIn } from './report/observed-rows.ts';
 export { resourceRows } from './report/status-rows.ts';
 export { applyTransition } from './simulate/apply-transition.ts';
 export { type Injections, inject, parseFailures, parseResultSpec } from './simulate/inject.ts';

@@ -196,7 +196,7 @@ async function ping(check: Check, target: Target): Promise<CheckResult> {
 }
 
 /**
- * Exit code 0 means up. With `weighted=no`, any other code means down. Otherwise only 1 does, and 2 to 255 mean up with a weight
+ * Exit code 0 means up. Any other code means down, except that with `weighted=yes`, 2 to 255 mean up with a weight
  * of the code minus 2, like keepalived's `misc_dynamic`.
  */
 async function script(check: Check, target: Target, server: string, service: string): Promise<CheckResult> {
@@ -207,7 +207,7 @@ async function script(check: Check, target: Target, server: string, service: str
     ? runProgram(argv, check.timeoutMs, environment)
     : runCommandLine(`exec ${shellLine(argv)}`, user, check.timeoutMs, environment));
   if (code === 0) return good;
-  return weighted !== 'no' && code !== undefined && code >= 2 ? { ...good, weight: code - 2 } : bad(why);
+  return weighted === 'yes' && code !== undefined && code >= 2 ? { ...good, weight: code - 2 } : bad(why);
 }
 
 /** The file contains the server's weight, or `down`. If it does not exist, the check passes. */

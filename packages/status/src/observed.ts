@@ -1,10 +1,11 @@
 /** Corrects the policy engine's status rows where they rest on assumptions instead of observations. */
 import { ticketRisks } from '@systole/diagnostics/findings/ticket-risks';
 import type { StatusReport } from '@systole/api';
+import { isFenceDevice } from '@systole/api/resource-rows';
 import type { Cib } from '@systole/cib';
 import { absenceCause } from '@systole/crm';
-import { describeOutcome } from '@systole/kernel';
-import { type ClusterState, observedRows } from '@systole/pe';
+import { defined, describeOutcome } from '@systole/kernel';
+import { type ClusterState, evidenceMissingFor, observedRows } from '@systole/pe';
 import { serviceNameOf, servicesOf } from '@systole/pe/services';
 
 interface Reading {
@@ -40,6 +41,12 @@ function resourceRows(state: ClusterState): StatusReport['resources'] {
     const failedProbes = probes
       .get(name)
       ?.map(({ node, record }) => ({ node: node.name, reason: describeOutcome(record) }));
-    return { ...row, serviceState, ...(serviceState !== 'up' && failedProbes && { failedProbes }) };
+    const unverified = isFenceDevice(row) ? undefined : evidenceMissingFor(state, row);
+    return {
+      ...row,
+      serviceState,
+      ...defined({ unverified }),
+      ...(serviceState !== 'up' && failedProbes && { failedProbes }),
+    };
   });
 }

@@ -18,7 +18,11 @@ test.for(['node standby n1', 'resource move web n2', 'resource ban web n1'])(
   '"%s" names the obstacle on the node that the cluster would try first',
   async (line) => {
     expect(await warningsOf(line, { n2: noScript })).toEqual([
-      { text: 'web would move to n2, but /srv/run.sh is not installed there', fix: 'install /srv/run.sh on n2' },
+      {
+        text: 'web would move to n2, but /srv/run.sh is not installed there',
+        fix: 'install /srv/run.sh on n2',
+        interrupts: 'web',
+      },
     ]);
   },
 );

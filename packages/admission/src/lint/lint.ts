@@ -23,7 +23,6 @@ import { conflictingPlugs, unconfirmedCycles } from './fence-parameters.ts';
 import { addedFindings, type Finding } from './finding.ts';
 import { grace } from './grace.ts';
 import { configuredChecks, unusedChecks } from './health-checks.ts';
-import { scriptChecks } from './ipvs.ts';
 import { isPlainPair, pairFencingAdvice, watchdogInPair } from './pair.ts';
 import { manualRejoins } from './postgresql.ts';
 import { probes } from './probes.ts';
@@ -43,8 +42,6 @@ import { volumeHazards } from './volumes.ts';
 export interface LintFacts extends QuorumFacts {
   /** The time zone for dates in rules that have no offset; defaults to UTC. */
   readonly timeZone?: string;
-  /** Reads a file that a resource names. Returns undefined if it is not readable on this host. */
-  readonly readFile?: (path: string) => string | undefined;
 }
 
 const worstFirst = (findings: readonly Finding[]): readonly Finding[] =>
@@ -87,7 +84,6 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
     ...split(configuration, items, facts),
     ...primitives.flatMap((primitive) => monitors(primitive, checks.has(primitive.id))),
     ...unusedChecks(configuration, checks),
-    ...primitives.flatMap((primitive) => scriptChecks(primitive, facts.readFile)),
     ...migrations(items, primitives),
     ...sharedLocks(items, primitives),
     ...serviceHazards(configuration),

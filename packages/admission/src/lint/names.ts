@@ -19,9 +19,14 @@ import { excerpt, invalid, suspicious, type Violation, warning } from './violati
 export function nameViolations(configuration: Configuration): readonly Violation[] {
   const items = fromConfiguration(configuration);
   return [
-    ...optionProblems(configuration).map(({ level, id, owner, text, advice }) =>
-      (level === 'error' ? invalid : warning)(id ?? owner, text.replace(/\S{100,}/g, excerpt), advice),
-    ),
+    ...optionProblems(configuration).map(({ level, isTruncated, id, owner, text, advice }) => ({
+      ...(level === 'error' || isTruncated ? invalid : warning)(
+        id ?? owner,
+        text.replace(/\S{100,}/g, excerpt),
+        advice,
+      ),
+      ...(isTruncated && { isAcceptedByPacemaker: true as const }),
+    })),
     ...configuration.options.flatMap(removedOptions),
     ...configuration.options.flatMap(shortClusterTimes),
     ...duplicates(items),

@@ -5,6 +5,8 @@ import type { Finding, Override } from '@systole/api';
 export interface Violation extends Finding {
   /** The weakest override that turns this error into a warning. Absent: nothing does. */
   readonly override?: Override;
+  /** It is only a warning for a change through Pacemaker's tools. */
+  readonly isAcceptedByPacemaker?: true;
 }
 
 /** A value that cannot work. An imported configuration may contain it; any other change is refused. */

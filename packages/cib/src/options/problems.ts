@@ -15,6 +15,7 @@ import { duration, integer, type ValueProblem } from './value-types.ts';
 /** A change that adds an error is refused. A stored configuration loads whatever its problems. */
 export interface OptionProblem extends Diagnostic<'error' | 'warning'> {
   readonly kind: 'value' | 'name' | 'unsupported' | 'date-rule' | 'overridden';
+  readonly isTruncated?: true;
   /** The id of the resource, alert or node; absent for cluster options and defaults. */
   readonly id?: string;
   /**
@@ -117,8 +118,8 @@ const problemAt = (
   kind: OptionProblem['kind'],
   name: string,
   subject: string,
-  { level, reason, advice }: ValueProblem,
-): OptionProblem => ({ ...owner, level, kind, name, text: `${owner.owner}: ${subject} ${reason}`, advice });
+  { reason, ...problem }: ValueProblem,
+): OptionProblem => ({ ...owner, ...problem, kind, name, text: `${owner.owner}: ${subject} ${reason}` });
 
 /** `#default` resets an option, and `lrm://` stands for a secret that is kept on the nodes. */
 const isPlaceholder = (value: string): boolean => value.toLowerCase() === '#default' || value === 'lrm://';

@@ -7,6 +7,8 @@ import { parseDateTime } from '../rules/calendar.ts';
 export interface ValueProblem {
   /** `warning`: the value is usable, and means the same as under Pacemaker. */
   readonly level: 'error' | 'warning';
+  /** Part of the value is ignored. Only Pacemaker's tools and imports may write it. */
+  readonly isTruncated?: true;
   /** Completes the sentence "NAME=VALUE …". */
   readonly reason: string;
   readonly advice: string;
@@ -128,7 +130,15 @@ function parseMs(written: string): Parsed<number> {
   const { kind, reason, advice } = reading.caveat;
   // Zero switches most features off, so a value that is truncated to zero is more than imprecise.
   const level = kind === 'truncated' && value > 0 ? 'warning' : 'error';
-  return { value, problem: { level, reason: `is read as ${formatDuration(reading.ms)}, because ${reason}`, advice } };
+  return {
+    value,
+    problem: {
+      level,
+      ...(level === 'warning' && { isTruncated: true }),
+      reason: `is read as ${formatDuration(reading.ms)}, because ${reason}`,
+      advice,
+    },
+  };
 }
 
 /** In milliseconds. */

@@ -60,7 +60,7 @@ async function preview(context: Context, comparison: Comparison): Promise<void> 
   if (after !== before) {
     printWarnings(context, await admitLocally(before, after, overrideOf(context), { type: 'other' }));
     await printNewFindings(context, before.configuration, after.configuration);
-    await warnOfRiskyChange(context, before, after);
+    await warnOfRiskyChange(context.withOptions({ ...context.options, isDryRun: true }), before, after);
   }
   context.answer(factsOf(comparison), () => textOf(comparison));
 }

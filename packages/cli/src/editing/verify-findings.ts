@@ -2,7 +2,6 @@
  * Collects the findings of `verify`: configuration errors, common pitfalls, and mismatches with the metadata of local
  * agents.
  */
-import { readFileSync, statSync } from 'node:fs';
 import type { Finding } from '@systole/admission/lint/finding';
 import { missingGrace } from '@systole/admission/lint/grace';
 import { lint } from '@systole/admission/lint/lint';
@@ -24,17 +23,7 @@ import { liveQuorumFacts } from '../shell/quorum-facts.ts';
 import { statusNow } from '../shell/wait.ts';
 
 export const verifyFindings = (configuration: Configuration, facts: QuorumFacts): readonly Finding[] =>
-  lint(configuration, Date.now(), { ...facts, timeZone: clusterTimeZone(), readFile: readLocalFile });
-
-/** The file may exist only on other nodes, or be readable only by root. */
-function readLocalFile(path: string): string | undefined {
-  try {
-    return statSync(path).isFile() ? readFileSync(path, 'utf8') : undefined;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === undefined) throw error;
-    return undefined;
-  }
-}
+  lint(configuration, Date.now(), { ...facts, timeZone: clusterTimeZone() });
 
 /** @param facts Quorum facts of the cluster that the configuration is meant for. Defaults to the local cluster. */
 export async function configurationFindings(

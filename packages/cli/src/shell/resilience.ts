@@ -10,7 +10,7 @@ import {
   type Resource,
   servicesOfConfiguration,
 } from '@systole/cib';
-import { counted, printable } from '@systole/kernel';
+import { counted, printable, SystoleError } from '@systole/kernel';
 import { refuseBrokenPromotion } from './broken-replicas.ts';
 import type { Context } from './context.ts';
 import { ignoreRequestError } from './failure.ts';
@@ -62,8 +62,16 @@ const metaSettings = (resource: Resource, ignored: readonly string[]): readonly 
   ...membersOf(resource).flatMap((member) => metaSettings(member, ignored)),
 ];
 
-/** Prints a warning for each weak point that the operation creates, unless this command has printed it already. */
-export async function warnOfLowerResilience(context: Context, planned: ResiliencePreviewRequest): Promise<void> {
+/**
+ * Prints a warning for each weak point that the operation creates, unless this command has printed it already.
+ *
+ * @param refusesOutages Throw `refused` instead if a working service would move to a node where it cannot start.
+ */
+export async function warnOfLowerResilience(
+  context: Context,
+  planned: ResiliencePreviewRequest,
+  refusesOutages = false,
+): Promise<void> {
   const {
     lowered = [],
     weakPoints = [],
@@ -71,12 +79,26 @@ export async function warnOfLowerResilience(context: Context, planned: Resilienc
     unchecked = [],
   } = (await ifOffered(context.client.previewResilience(planned))) ?? {};
   const warnings = [...lowered.slice(0, warningsMax).map(describeLoss), ...weakPoints.map(({ text }) => text)];
-  const status = standbyProblems.length === 0 ? undefined : await ifOffered(context.client.status());
+  const hasMoves = standbyProblems.length > 0 || weakPoints.some(({ interrupts }) => interrupts !== undefined);
+  const status = hasMoves ? await ifOffered(context.client.status()) : undefined;
   const names = namesIn(status ?? { resources: [] });
+  const moves = standbyProblems.map(({ kind, resource, node, text, fix }) => ({
+    text: `${names.serviceOf(resource)} would move to ${node}, but ${text}`,
+    fix,
+    interrupts: kind === 'command' ? resource : undefined,
+  }));
+  // A move of a service that is already impaired may be its recovery, and a clone keeps its other instances.
+  const working = (status?.services ?? []).filter(({ state, isCloned }) => state === 'healthy' && !isCloned);
+  const outage = [...moves, ...weakPoints].find(({ interrupts = '' }) =>
+    working.some(({ name, resources }) => [name, ...resources].includes(interrupts)),
+  );
+  if (refusesOutages && outage !== undefined)
+    throw new SystoleError(
+      'refused',
+      printable(`${outage.text}; nothing was changed. To continue, ${outage.fix}, or use --force`),
+    );
   const lines = [
-    ...standbyProblems.map(
-      ({ resource, node, text }) => `warning: ${names.serviceOf(resource)} would move to ${node}, but ${text}`,
-    ),
+    ...moves.map(({ text }) => `warning: ${text}`),
     ...warnings.map((text) => `warning: after this, ${text}`),
   ];
   if (unchecked.length > 0)
@@ -103,12 +125,16 @@ function describeLoss({ kind, name, isSurvived, problems: [problem] }: Loss): st
 /** A change that needs confirmation is checked before the question, and not again when it is committed. */
 const previewed = new WeakSet<Cib>();
 
-/** The same for a change of the live configuration. @throws SystoleError `refused` if it would promote a broken replica. */
+/** The same for a change of the live configuration. @throws SystoleError `refused` if it would promote a broken replica, or move a service to where it cannot start. */
 export async function warnOfRiskyChange(context: Context, before: Cib, after: Cib): Promise<void> {
   if (context.copy !== undefined || previewed.has(after)) return;
   previewed.add(after);
   await refuseBrokenPromotion(context, before, after);
   // A transient standby changes only the status.
   if (before.status !== after.status || affectsResilience(before, after))
-    await warnOfLowerResilience(context, { change: diff(before, after) });
+    await warnOfLowerResilience(
+      context,
+      { change: diff(before, after) },
+      !context.options.isForced && !context.options.isDryRun,
+    );
 }

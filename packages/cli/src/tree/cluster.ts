@@ -168,8 +168,8 @@ export const cluster: Level = {
       details:
         'Lists the problems that "status" reports, and runs the checks of "verify", "resilience", "stonith verify" and ' +
         '"cluster diff". It changes nothing, and fences no node. Testing the fence devices requires write permission.\n\n' +
-        'Exits with status 1 if the status or the configuration has an error. Weak points, fence devices that fail from ' +
-        'this node, and differences between nodes are warnings, which do not affect the exit status.',
+        'Exits with status 1 if the status or the configuration has an error, or if the cluster would not survive the loss of ' +
+        'a node. Other weak points, fence devices that fail from this node, and differences between nodes are warnings, which do not affect the exit status.',
       arguments: [],
       run: async (context) => (await import('../commands/cluster/health.ts')).health(context),
     },

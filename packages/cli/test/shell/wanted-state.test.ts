@@ -157,6 +157,22 @@ test('warnings and errors name the service and its program', async () => {
   expect((await run('--wait resource stop a', cluster())).error).toContain("shop's haproxy is Started on n1");
 });
 
+test.each([
+  ['healthy', 'node standby n1', 'nothing was changed'],
+  ['healthy', '--force node standby n1', 'warning: a would move'],
+  ['degraded', 'node standby n1', 'warning: a would move'],
+])('a move to a node whose standby check fails, of a %s service: %s', async (state, line, text) => {
+  const standbyProblems = [{ kind: 'command', resource: 'a', node: 'n2', text: 'its check fails', fix: 'fix it' }];
+  const services = [{ name: 'a', state, isCloned: false, resources: ['a'], addresses: [], instances: [] }];
+  const fake = clusterOf({});
+  const cluster = {
+    ...fake,
+    status: async () => ({ ...(await fake.status()), services }) as StatusReport,
+    previewResilience: () => Promise.resolve({ lowered: [], standbyProblems }),
+  };
+  expect((await run(line, cluster)).error).toContain(text);
+});
+
 test('a ban is reported only if it was saved', async () => {
   expect((await run('resource ban a n2', clusterOf({}))).error).toContain('a is banned from n2');
   const dryRun = await run('--dry-run resource ban a n2', clusterOf({}));

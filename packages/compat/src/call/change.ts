@@ -54,6 +54,7 @@ export async function changeCib(
       type: 'change',
       change: diff(cib, { ...after, configuration }),
       user: unnamedCaller,
+      isFromTool: true,
       command: isOverride ? `${command} (operator)` : command,
       origin: isOverride ? ({ type: 'other' } as const) : origin,
     } as const;

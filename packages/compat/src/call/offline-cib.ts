@@ -125,7 +125,7 @@ export async function editCibFile(
     const refusal = user && checkAccess(cib, user, { type: 'change', after });
     if (user !== undefined && refusal !== undefined) return failure(exitCodes.denied, refusalText(user, refusal));
     // A value that is only suspicious, such as an unknown node, may become valid by a later edit of the file.
-    const { errors } = admitChange(cib, after, { now: live.wall, override });
+    const { errors } = admitChange(cib, after, { now: live.wall, override, isFromTool: true });
     if (errors.length > 0) return failure(exitCodes.invalidConfiguration, ...errors.map(withAdvice));
     const isSame = after === cib && edited.header === cib.header && edited.version === cib.version;
     if (!isSame)

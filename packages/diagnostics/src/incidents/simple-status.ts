@@ -3,6 +3,7 @@ import type { Incident, StatusReport } from '@systole/api';
 import { healthyShare, unavailableServices } from '@systole/api/service-rows';
 import { diagnosticText, listed, printableValues } from '@systole/kernel';
 import { statusFindings } from '../findings/findings.ts';
+import { rowsNamed } from '../findings/names.ts';
 import { isFailureIgnored } from '../findings/running.ts';
 import { statusIncidents } from './incidents.ts';
 
@@ -12,6 +13,16 @@ function isActing({ dc, transition: { state, waitsFor, running = [] } }: StatusR
   return dc !== undefined && state === 'busy' && waitsFor === undefined && !isProbing;
 }
 
+/** The services that nothing monitors, although the operator has not put them in maintenance. */
+const unmonitoredIn = ({ services = [], resources }: StatusReport): readonly string[] =>
+  services
+    .filter(({ isUnmonitored }) => isUnmonitored === true)
+    .filter(
+      (one) =>
+        !one.resources.flatMap((id) => rowsNamed(resources, id)).some(({ flags }) => flags.includes('maintenance')),
+    )
+    .map(({ name }) => name);
+
 export function healthOf(report: StatusReport, now: number): 'OK' | 'WARNING' | 'CRITICAL' {
   const levels = new Set([...statusFindings(report, now), ...statusIncidents(report, now)].map(({ level }) => level));
   if (levels.has('down') || levels.has('error')) return 'CRITICAL';
@@ -19,7 +30,7 @@ export function healthOf(report: StatusReport, now: number): 'OK' | 'WARNING' | 
   const isWaiting = unavailableServices(report.services).some(
     ({ state, isInterrupted }) => isInterrupted === true || state === 'unknown' || !isActing(report),
   );
-  return levels.has('warning') || isWaiting ? 'WARNING' : 'OK';
+  return levels.has('warning') || isWaiting || unmonitoredIn(report).length > 0 ? 'WARNING' : 'OK';
 }
 
 const outageText = ({ title, reason, details: [cause] }: Incident): string =>
@@ -39,6 +50,7 @@ export function simpleStatus(rawReport: StatusReport, now: number): string {
   // A pager may show only the beginning of the line.
   const outages = statusIncidents(report, now).filter(({ level }) => level === 'down');
   const problems = new Set([...outages.map(outageText), ...found.map(diagnosticText)]);
+  for (const name of unmonitoredIn(report)) problems.add(`${name} is not monitored`);
   if (problems.size > 0) return `${word}: ${[...problems].join('; ')} (${counts})`;
   const unavailable = unavailableServices(report.services).map(({ name }) => name);
   return unavailable.length === 0 ? `${word}: ${counts}` : `${word}: waiting for ${listed(unavailable)} (${counts})`;

@@ -92,6 +92,8 @@ export type NodeInput =
 
 export type ChangeRequest = Extract<ClientRequest, { type: 'change' }> & {
   readonly override?: Override;
+  /** It comes from one of Pacemaker's tools. */
+  readonly isFromTool?: true;
   /** Skips admission control. Only the simulator sets it; no route can. */
   readonly isUnchecked?: true;
 };

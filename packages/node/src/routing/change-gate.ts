@@ -245,6 +245,7 @@ export class ChangeGate {
         messageBytesMax,
         isBesidePacemaker: ports.isBesidePacemaker?.() ?? false,
         listedNodes: this.#parts.network.listedNodes,
+        isFromTool: request.isFromTool === true,
         source: { origin: originOf(request), earlier: this.#parts.earlierConfigurations },
         agents: (agent) => this.#metadataOf(agent),
         validate: (validation) => this.#verdicts.of(validation),

@@ -18,6 +18,7 @@ import { defined } from '@systole/kernel';
 import { readConstraints } from '../rolling/read-constraints.ts';
 import { ticketDependents } from '../constraints/ticket-dependents.ts';
 import { cloneOf, type ClusterState, type History, isPrimitive } from '../observe/cluster-state.ts';
+import { type MissingEvidence, missingEvidence } from './evidence.ts';
 import { isKnownToRun, type Service, servicesOf } from './services.ts';
 import { resourceRows, type ResourceStatusRow } from './status-rows.ts';
 import { outsideTimeRules } from './time-rules.ts';
@@ -76,6 +77,10 @@ export function observedRows(state: ClusterState): readonly ObservedRow[] {
   });
 }
 
+/** Undefined if the row has evidence, or needs none because it is not said to be running. */
+export const evidenceMissingFor = (state: ClusterState, row: ObservedRow): MissingEvidence | undefined =>
+  isKnownToRun(row) ? missingEvidence(historiesOf(state, row)) : undefined;
+
 /** Only a running monitor vouches for `in-sync`. A reported problem stays, because nothing shows that it has ended. */
 const confirmed = ({ flags }: ResourceStatusRow, replication: Replication | undefined): Replication | undefined =>
   replication?.state === 'in-sync' && flags.includes('maintenance')
@@ -118,7 +123,7 @@ function isLeftStopped(state: ClusterState, { failed, flags }: ResourceStatusRow
 }
 
 /** The resource's history on the nodes of the row. */
-function historiesOf(state: ClusterState, { id, inside, nodes }: ResourceStatusRow): readonly History[] {
+function historiesOf(state: ClusterState, { id, inside, nodes }: Omit<ResourceStatusRow, 'flags'>): readonly History[] {
   const [name, places] = inside === undefined ? [id, nodes] : [inside, [id]];
   return (state.instancesByConfigId.get(name) ?? [state.instanceById.get(name)])
     .flatMap((instance) => (instance !== undefined && isPrimitive(instance) ? instance.histories : []))

@@ -69,11 +69,11 @@ describe('a check', () => {
     expect(heard[0]).toBe('HELO localhost\r\n');
   });
 
-  test('by script uses the exit code: 0 is up, 1 is down, and higher codes are weights unless weighted=no', async () => {
+  test('by script uses the exit code: 0 is up, and higher codes than 1 are weights only with weighted=yes', async () => {
     expect(await perform(check('script run=/bin/true'), '1.2.3.4:80')).toMatchObject({ ok: true });
     const counting = `script run="sh -c 'exit $(($# + 7))' sh"`;
-    expect(await perform(check(counting), '1.2.3.4:80')).toMatchObject({ ok: true, weight: 7 });
-    expect(await perform(check(`${counting} weighted=no arguments=no`), '1.2.3.4:80')).toEqual({
+    expect(await perform(check(`${counting} weighted=yes`), '1.2.3.4:80')).toMatchObject({ ok: true, weight: 7 });
+    expect(await perform(check(`${counting} arguments=no`), '1.2.3.4:80')).toEqual({
       ok: false,
       reason: 'exit code 7',
     });

@@ -121,7 +121,7 @@ describe('a pool of real servers', () => {
 
   test('uses the lowest weight from any check, until that check changes it', () => {
     const parsed = parseRules(
-      '-A -t 10.0.0.100:80\ncheck tcp\ncheck script run=/load\ncheck file path=/weight\n-a -t 10.0.0.100:80 -r 10.0.0.11:80 -g -w 9',
+      '-A -t 10.0.0.100:80\ncheck tcp\ncheck script run=/load weighted=yes\ncheck file path=/weight\n-a -t 10.0.0.100:80 -r 10.0.0.11:80 -g -w 9',
     ).services[0];
     if (parsed === undefined) throw new Error('the ruleset has a service');
     const servers = new Pool(parsed);

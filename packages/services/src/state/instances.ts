@@ -2,7 +2,7 @@
 import type { FailureRow, ImpairedStandby, ResourceRow, ServiceInstance, StatusReport } from '@systole/api';
 import type { ResourceNames } from '@systole/api/resource-names';
 import { replicationLabel } from '@systole/api/resource-rows';
-import { byCodeUnit, defined } from '@systole/kernel';
+import { byCodeUnit, defined, listed } from '@systole/kernel';
 import { isKnownToRun, type Service } from '@systole/pe/services';
 
 /** What the status reports about the primitives of one service, other than its addresses. */
@@ -13,6 +13,8 @@ export interface Servers {
   /** The cluster has nothing left to do, apart from retrying failed resources. */
   readonly isSteady: boolean;
   readonly names: ResourceNames;
+  /** Unix time in milliseconds. */
+  readonly now: number;
 }
 
 export function activeInstances(servers: Servers): readonly ServiceInstance[] {
@@ -68,12 +70,23 @@ function stateOn(node: string, rows: readonly ResourceRow[], servers: Servers): 
   if (report !== undefined)
     return { state: report.healthCheck === undefined ? 'degraded' : 'unhealthy', detail: report.reason };
   const [replication] = rows.flatMap((row) => row.replication ?? []);
-  if (replication === undefined)
-    return has('maintenance') ? { state: 'unknown', isUnmonitored: true, detail: notMonitored } : { state: 'healthy' };
+  const doubt = rows.map((row) => doubtAbout(row, servers)).find(Boolean);
+  if (replication === undefined) return doubt ?? { state: 'healthy' };
   const detail = replicationLabel(replication);
   if (replication.state === 'unknown') return { state: 'unknown', isUnmonitored: true, detail };
   const isBroken = replication.state === 'broken' || replication.state === 'invalid';
-  return { state: isBroken ? 'degraded' : 'healthy', detail };
+  return isBroken ? { state: 'degraded', detail } : (doubt ?? { state: 'healthy', detail });
+}
+
+type Doubt = Pick<ServiceInstance, 'isUnmonitored'> & { readonly state: 'unknown'; readonly detail: string };
+
+/** Why a running resource cannot be called healthy. Undefined only if there is current evidence that it works. */
+export function doubtAbout({ id, flags, nodes, unverified }: ResourceRow, { names, now }: Servers): Doubt | undefined {
+  if (flags.includes('maintenance')) return { state: 'unknown', isUnmonitored: true, detail: notMonitored };
+  if (unverified === undefined || now < unverified.since) return undefined;
+  return unverified.cause === 'disconnected'
+    ? { state: 'unknown', detail: `${listed(nodes)} cannot be reached` }
+    : { state: 'unknown', isUnmonitored: true, detail: `${names.withinService(id)} is not monitored` };
 }
 
 function lastFailureOn(node: string, { failures, names }: Servers): string | undefined {

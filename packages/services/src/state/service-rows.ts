@@ -34,7 +34,7 @@ import {
 } from '@systole/pe/services';
 import { clientsInMaintenance, clientsOf, withReachability } from './clients.ts';
 import { describeFailover, observedFailover } from './failover.ts';
-import { activeInstances, byNode, notMonitored, type Servers, stoppedInstance } from './instances.ts';
+import { activeInstances, byNode, doubtAbout, notMonitored, type Servers, stoppedInstance } from './instances.ts';
 
 /** What the configuration specifies about a service. */
 export interface ServiceDefinition extends ServiceParts {
@@ -103,6 +103,7 @@ export function serviceRows(
       degraded: ids.flatMap((id) => degraded.get(id) ?? []),
       isSteady: isSteady(report),
       names: namesIn(report),
+      now,
     };
   };
   return services.flatMap((service): readonly ServiceRow[] => {
@@ -235,10 +236,13 @@ const isLonePrimary = ({ rows }: Primitive): boolean =>
 /** For a service that is available. */
 function impairment(
   { instances, addresses }: Pick<ServiceRow, 'instances' | 'addresses'>,
-  { primitives, degraded, names }: Servers,
+  parts: Servers,
   missing: readonly string[],
   storage: readonly string[],
 ): Verdict {
+  const { primitives, degraded, names } = parts;
+  const doubt = unprovenPart(parts, addresses);
+  if (doubt !== undefined && doubt.isUnmonitored !== true) return doubt;
   const isFaulty = ({ state, isUnmonitored }: ServiceInstance): boolean =>
     state !== 'healthy' && state !== 'changing' && isUnmonitored !== true;
   const reasons = [
@@ -255,6 +259,9 @@ function impairment(
     ...primitives
       .filter(({ state, rows }) => state === 'unwanted' && rows.some(({ flags }) => flags.includes('disabled')))
       .map(({ name }) => `${names.withinService(name)} is disabled`),
+    ...primitives
+      .filter(({ state, rows }) => state === 'unwanted' && rows.some(isLeftStopped))
+      .map(({ name }) => `${names.withinService(name)} is stopped and not managed`),
     ...addresses.flatMap(({ resource, ip, node }) => {
       if (node !== undefined && !instances.some((one) => one.node === node && isRunning(one)))
         return `${ip} is on a node without a running instance`;
@@ -264,8 +271,21 @@ function impairment(
   if (reasons.length > 0) return { state: 'degraded', reason: reasons.join('; ') };
   if (primitives.some(({ rows }) => rows.some(({ replication }) => replication?.state === 'unknown')))
     return { state: 'unknown', reason: `replication is ${notMonitored}`, isUnmonitored: true };
-  const serving = instances.filter(({ node }) => addresses.length === 0 || addresses.some((one) => one.node === node));
-  return serving.length > 0 && serving.every(({ isUnmonitored }) => isUnmonitored === true)
-    ? { state: 'unknown', reason: notMonitored, isUnmonitored: true }
-    : { state: 'healthy' };
+  return doubt ?? { state: 'healthy' };
+}
+
+const isLeftStopped = ({ flags }: ResourceRow): boolean =>
+  flags.includes('left-stopped') && !flags.includes('disabled');
+
+/** A service is healthy only if each of its parts has evidence for an instance that serves clients. */
+function unprovenPart(parts: Servers, addresses: ServiceRow['addresses']): Verdict | undefined {
+  const holders = addresses.flatMap(({ node }) => node ?? []);
+  const doubts = parts.primitives.flatMap(({ rows, servers }) => {
+    const active = servers.some((node) => holders.includes(node)) ? holders : servers;
+    const serving = rows.filter(({ nodes }) => nodes.some((node) => active.includes(node)));
+    const own = serving.flatMap((row) => doubtAbout(row, parts) ?? []);
+    return own.length === serving.length ? own : [];
+  });
+  const worst = doubts.find(({ isUnmonitored }) => isUnmonitored !== true) ?? doubts[0];
+  return worst && { state: worst.state, reason: worst.detail, ...defined({ isUnmonitored: worst.isUnmonitored }) };
 }

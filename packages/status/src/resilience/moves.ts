@@ -53,7 +53,7 @@ export function failingMoves(
     const { text, fix } = failedCheck ?? { text: `${what} is not installed there`, fix: `install ${what} on ${node}` };
     const name = names.serviceOf(resource);
     const outage = running.has(resource) ? '' : `; no other node can run ${name}`;
-    byService.set(name, { text: `${name} would move to ${node}, but ${text}${outage}`, fix });
+    byService.set(name, { text: `${name} would move to ${node}, but ${text}${outage}`, fix, interrupts: name });
   }
   return [...byService.values()];
 }

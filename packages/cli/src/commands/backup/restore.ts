@@ -23,6 +23,7 @@ import { checkNodeFile } from '../cluster/check-node-file.ts';
 import { remainingSteps } from '../cluster/cluster-settings.ts';
 import { configurationAfter } from '../cib/import.ts';
 import { type ArchivedEntry, type Backup, type Ownership, unpackBackup } from './archive.ts';
+import { refuseBesideOldCluster } from './old-cluster.ts';
 import { restoreOwnership } from './ownership.ts';
 import { restoredSettings } from './restored-settings.ts';
 import { testClusterName, testConfiguration, testKey, testSettings } from './test-cluster.ts';
@@ -176,7 +177,8 @@ async function restoreConfiguration(
   file: string,
   expectsTest: boolean,
 ): Promise<void> {
-  const { cluster, quorate } = await context.client.status();
+  const status = await context.client.status();
+  const { cluster, quorate } = status;
   // A test cluster never gets the original's fence devices, even if the operator forgets --test.
   const isTest = cluster !== backup.cluster && cluster === testClusterName(backup.cluster);
   if (expectsTest && !isTest)
@@ -192,6 +194,8 @@ async function restoreConfiguration(
     );
   // The backup may predate the removal of a member, which must not get its vote back.
   const live = await context.client.cib();
+  const isRebuilt = live.configuration.resources.length === 0;
+  if (isRebuilt && !isTest && !isForced) await refuseBesideOldCluster(context, status, cib.configuration);
   const isKnown = (name: string): boolean => live.configuration.nodes.some((node) => node.name === name);
   const nodes = cib.configuration.nodes.filter(({ name, type }) => type === 'remote' || isKnown(name));
   for (const { name } of cib.configuration.nodes.filter((one) => !nodes.includes(one)))
@@ -212,7 +216,6 @@ async function restoreConfiguration(
   const committed = await commit(context, `restore ${file}`, after.live, after.cib, undefined, 'import');
   if (committed === undefined) return;
   if (isTest) context.remark('this test cluster has no fence devices, alerts or tickets, and starts no resources');
-  const isRebuilt = after.live.configuration.resources.length === 0;
   const steps =
     isRebuilt && allPrimitives(cib.configuration.resources).some(({ agent }) => agent?.class === 'stonith')
       ? ['Make sure that the fence devices control these machines and not the old ones: systole stonith verify']

@@ -1,6 +1,6 @@
 /**
- * `systole cluster health`: the status findings, followed by every check of the set-up. Only errors in the status and the
- * configuration affect the exit status. A cluster may have weak points by design, and nodes differ during an upgrade.
+ * `systole cluster health`: the status findings, followed by every check of the set-up. It fails if the status or the configuration has
+ * an error, or if the cluster would not survive the loss of a node.
  */
 import type { Finding, Resilience } from '@systole/api';
 import { describeUnhealthy } from '@systole/api/service-rows';
@@ -39,7 +39,9 @@ export async function health(context: Context): Promise<number> {
   ];
   const output = [...notes.map(formatStatusFinding), healthReport(lines, machine)].join('\n');
   context.answer({ troubles, findings, machine: [...units, ...machine], ...setup }, output);
-  return [...troubles, ...findings].some(({ level }) => level === 'error') ? exitStatus.failed : exitStatus.done;
+  return [...troubles, ...findings, ...setup.weakPoints].some(({ level }) => level === 'error')
+    ? exitStatus.failed
+    : exitStatus.done;
 }
 
 /** Scripts search for "Cluster is healthy", so it appears only if there is no problem to report. */
@@ -89,7 +91,13 @@ async function weakPoints(context: Context): Promise<readonly Finding[]> {
   const { summary, risk, fix, otherWeakPoints = [], standbyProblems = [] } = resilience;
   const weakest = risk ?? (fix === undefined ? undefined : { text: uncapitalized(summary), fix });
   const points = [...(weakest === undefined ? [] : [weakest]), ...otherWeakPoints, ...standbyProblems];
-  return [...new Map(points.map((point) => [point.text, warning(point.text, point.fix)])).values()];
+  const found = [...new Map(points.map((point) => [point.text, warning(point.text, point.fix)])).values()];
+  if (resilience.state !== 'degraded') return found;
+  const text = uncapitalized(summary);
+  return [
+    { level: 'error', text, advice: fix ?? 'see systole resilience' },
+    ...found.filter((one) => one.text !== text),
+  ];
 }
 
 function resilienceNotes({

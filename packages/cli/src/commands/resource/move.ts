@@ -1,6 +1,7 @@
 /** `systole resource move`, `ban`, `clear` and `relocate`. */
+import type { StatusReport } from '@systole/api';
 import { namesIn, type ResourceNames } from '@systole/api/resource-names';
-import { type Cib, describeUnreachable, reachabilityIn, servicesOfConfiguration } from '@systole/cib';
+import { type Cib, describeUnreachable, servicesOfConfiguration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { namesWithin } from '@systole/language/edits/find';
@@ -34,7 +35,7 @@ export async function move(context: Context, args: readonly string[]): Promise<v
   ]);
   const latest = await context.client.cib();
   await refuseBrokenTarget(context, latest, moved, target);
-  if (service !== undefined) warnIfUnreachable(context, latest, service.name, node);
+  if (service !== undefined) checkReachable(context, await context.client.status(), service.name, node);
   let ids: readonly string[] = [];
   let planned: Cib | undefined;
   const wanted = placedElsewhere(new Draft(configuration), target);
@@ -73,11 +74,21 @@ export async function move(context: Context, args: readonly string[]): Promise<v
   );
 }
 
-function warnIfUnreachable(context: Context, cib: Cib, name: string, node: string): void {
-  const verdict = reachabilityIn(cib).find((one) => one.service === name && one.node === node);
-  if (verdict?.state === 'unreachable')
-    context.remark(`warning: ${describeUnreachable(verdict.service, node, verdict)}: ${verdict.cause}`);
-  else if (verdict?.state === 'unverified' && verdict.reason === 'failed-before')
+/** @throws SystoleError `refused` if clients would lose a service that they can reach now. */
+function checkReachable(context: Context, { reachability = [] }: StatusReport, name: string, node: string): void {
+  const verdicts = reachability.filter(({ service }) => service === name);
+  const verdict = verdicts.find((one) => one.node === node);
+  if (verdict?.state === 'unreachable') {
+    const text = `${describeUnreachable(name, node, verdict)}: ${verdict.cause}`;
+    const { isForced, isDryRun } = context.options;
+    if (
+      !isForced &&
+      !isDryRun &&
+      verdicts.some(({ state, hasAddress }) => hasAddress === true && state === 'reachable')
+    )
+      throw new SystoleError('refused', `${text}; fix that, or move it anyway with --force`);
+    context.remark(`warning: ${text}`);
+  } else if (verdict?.state === 'unverified' && verdict.reason === 'failed-before')
     context.remark(
       `warning: clients could not connect to ${name} when it last ran on ${node}; check the firewall there`,
     );

@@ -54,6 +54,7 @@ export async function reload(context: Context, args: readonly string[]): Promise
     return context.answer({ service: name, order }, `${name} would be reloaded on ${order.join(', then on ')}.`);
 
   const reloaded: string[] = [];
+  const unconfirmed = new Set<string>();
   for (;;) {
     // The order is decided again before each node, because the address may have moved.
     const [node, ...left] = (await currentOrder()).filter((one) => order.includes(one) && !reloaded.includes(one));
@@ -64,10 +65,15 @@ export async function reload(context: Context, args: readonly string[]): Promise
     if (warning !== undefined) context.remark(`warning: ${warning}`);
     if (problems.length > 0) throw failure(name, problems, await readLog(), { node, reloaded, left });
     reloaded.push(node);
+    for (const unit of result?.units ?? []) if (result?.confirmed?.includes(unit) !== true) unconfirmed.add(unit);
   }
   for (const node of order.filter((one) => !reloaded.includes(one)))
     context.remark(`warning: ${name} has stopped on ${node}, and was not reloaded there`);
-  context.answer({ service: name, reloaded }, `${name} was reloaded on ${reloaded.join(', then on ') || 'no node'}.`);
+  const doubt = `\nUnconfirmed: Systole cannot tell whether ${[...unconfirmed].join(', ')} accepted the configuration; see: ${sh`systole service logs ${name}`}`;
+  context.answer(
+    { service: name, reloaded, unconfirmed: [...unconfirmed] },
+    `${name} was reloaded on ${reloaded.join(', then on ') || 'no node'}.${unconfirmed.size === 0 ? '' : doubt}`,
+  );
 }
 
 /** Returns the results of the nodes that responded. */

@@ -38,7 +38,7 @@ test('a sound set-up has no findings, and its fence devices are only monitored',
   expect(client.queryDevice.mock.calls).toEqual([[{ device: 'power', action: 'monitor' }]]);
 });
 
-test('weak points, a failing fence device and differing nodes are warnings', async () => {
+test('a loss that is not survived is an error; other weak points, a failing fence device and differing nodes are warnings', async () => {
   const resilience: Resilience = {
     ...resilient,
     state: 'degraded',
@@ -47,7 +47,7 @@ test('weak points, a failing fence device and differing nodes are warnings', asy
     otherWeakPoints: [{ text: 'link 1 is down', fix: 'repair it' }],
   };
   expect(await cluster({ resilience, isDeviceOk: false, versionOfN2: '2' }).check()).toEqual([
-    'warning: would not survive the loss of n2: n2 cannot be fenced',
+    'error: would not survive the loss of n2: n2 cannot be fenced',
     'warning: link 1 is down',
     'warning: fence device power does not work from this node: wrong password',
     'warning: the nodes differ in version',

@@ -25,6 +25,7 @@ import { type AgentPlaces, checkExitCode, reloadMarkerOf } from '@systole/ra';
 import { serviceNamed } from '@systole/services/parts';
 import type { LocalStandbyChecks } from './local-standby-checks.ts';
 import { invocationOf } from './stray-copies.ts';
+import { workersOf } from './worker-processes.ts';
 
 /** A quick step is finished in the same reply. */
 const replyWithinMs = 4000;
@@ -35,6 +36,9 @@ const settleMs = 2000;
 /** How long a reloaded service may take to pass its health check. */
 const recoveryMs = 5000;
 const pollMs = 100;
+/** How long a server may take to load a large configuration. */
+const newWorkersMs = 15_000;
+const workersPollMs = 500;
 /** How long a result is kept for the command to fetch. */
 const resultKeptMs = 60_000;
 
@@ -97,11 +101,15 @@ export class ServiceReloader {
       ...names.filter((unit) => reloadable(unit).length === 0),
       ...servers.filter((id) => !services.some((one) => one.id === id)),
     ];
-    const problems =
-      step === 'check' ? ((await standbyChecks.commandFailures(servers)) ?? []) : await this.#reload(units, services);
-    const verdict = step === 'reload' && problems.length === 0 ? await this.#newVerdict(name) : undefined;
+    if (step === 'check') return { problems: (await standbyChecks.commandFailures(servers)) ?? [], units, unsupported };
+    const workers = new Map(await Promise.all(units.map(async (unit) => [unit, await workersOf(unit)] as const)));
+    const observable = [...workers].filter(([, pids]) => pids.size > 0);
+    const failures = await this.#reload(units, services);
+    const problems = failures.length > 0 ? failures : (await Promise.all(observable.map(rejectionBy))).flat();
+    const confirmed = problems.length === 0 ? observable.map(([unit]) => unit) : [];
+    const verdict = problems.length === 0 ? await this.#newVerdict(name) : undefined;
     const unreachable = failsClients(verdict) ? { unreachable: { reason: verdict.reason, cause: verdict.cause } } : {};
-    return { problems, units, unsupported, ...unreachable };
+    return { problems, units, unsupported, confirmed, ...unreachable };
   }
 
   async #newVerdict(service: string): Promise<Reachability | undefined> {
@@ -136,6 +144,12 @@ export class ServiceReloader {
       await Promise.all(markers.map((path) => rm(path, { force: true })));
     }
   }
+}
+
+async function rejectionBy([unit, before]: readonly [string, ReadonlySet<number>]): Promise<readonly string[]> {
+  for (const end = performance.now() + newWorkersMs; performance.now() < end; await sleep(workersPollMs))
+    if (!(await workersOf(unit)).isSubsetOf(before)) return [];
+  return [`${unit} has started no new worker processes, so it still uses the previous configuration`];
 }
 
 /** A marker expires at its modification time, so one that outlives the daemon needs no cleanup. */

@@ -213,7 +213,7 @@ export const wantedAs = ({ kernelAddress: address, line }: RealServer, weight: n
 });
 
 const setsWeight = ({ kind, options }: Check): boolean =>
-  kind === 'file' || (kind === 'script' && options['weighted'] !== 'no');
+  kind === 'file' || (kind === 'script' && options['weighted'] === 'yes');
 
 /** The lowest weight that a check has set, or else the configured one. */
 function weightOf(server: RealServer, { checks }: ServerState): number {
