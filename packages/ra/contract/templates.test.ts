@@ -1,5 +1,5 @@
 /** Runs the agents that `systole ra new` writes through `systole ra test`, and under the tracer. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test, vi } from 'vitest';
@@ -51,6 +51,14 @@ for (const options of [['--lsb'], ['--promotable'], ['--python', '--promotable']
     expect(statSync(file).mode & 0o077).toBe(0);
   });
 }
+
+test('the directory of an agent that traces itself is private too', async () => {
+  const [agent, traces] = [join(work, 'self-tracing'), join(work, 'traces')];
+  writeFileSync(agent, '#!/bin/sh\n# ocf-shellfuncs\n', { mode: 0o755 });
+  mkdirSync(traces, { mode: 0o755 });
+  expect((await tryRun([join(root, 'packages/ra/drivers/trace'), `${traces}/shop`, agent, 'monitor'])).code).toBe(0);
+  expect(statSync(traces).mode & 0o077).toBe(0);
+});
 
 test('the test fails an agent whose stop leaves a process behind', slow, async () => {
   const { stdout } = await systole('ra', 'test', await create([], 'setsid sleep 100; exit'));
