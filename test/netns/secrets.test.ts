@@ -33,6 +33,7 @@ describe('secrets', skipIf(tooSlow, notHere), () => {
       echo '[ ! -e /run/broken ] || { echo "denied: $SESAME $2" >&2; exit 1; }' >/run/check`);
 
     await run(0, '--dry-run', 'service', 'add', 'shop', ...service, '--check', check);
+    await run(0, '--json', '--dry-run', 'service', 'add', 'shop', ...service, '--check', check);
     const adding = run(0, 'service', 'add', 'shop', ...service, '--check', check);
     const progress = { isDone: false };
     void adding.finally(() => (progress.isDone = true)).catch(() => undefined);
@@ -65,6 +66,9 @@ describe('secrets', skipIf(tooSlow, notHere), () => {
       'history events',
       'history changes',
       'history diff 2',
+      '--json history diff 2',
+      'history show',
+      '--json service show shop',
       `report ${lab.folder}/report.tar.gz`,
     ])
       await run(0, ...line.split(' '));

@@ -65,6 +65,7 @@ export * from './changes/restart-checks.ts';
 export * from './configuration/rolling-restart.ts';
 export * from './secrets/command-line.ts';
 export * from './secrets/echoes.ts';
+export { maskEdits } from './secrets/edits.ts';
 export * from './secrets/kept.ts';
 export { hidden, type Mask, reveal, type Secret } from './secrets/secret.ts';
 export { maskCib, maskRecipient, maskSecrets, secretsIn } from './secrets/structure.ts';

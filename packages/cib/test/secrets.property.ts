@@ -1,7 +1,7 @@
 import { sh } from '@systole/kernel';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { maskCommandLine, maskedCommand, maskValue, withKeptSecrets } from '../src/index.ts';
+import { type Json, maskCommandLine, maskedCommand, maskEdits, maskValue, withKeptSecrets } from '../src/index.ts';
 
 const awkward = fc.string({ unit: fc.constantFrom(...String.raw`a= '"\$;&,:@/#*-H`.split(''), '\n'), maxLength: 8 });
 const secret = fc.tuple(awkward, awkward).map(([start, end]) => `Z${start}Z${end}Z`);
@@ -28,5 +28,22 @@ test('no part of a secret is shown, however it is spelled, and its mask keeps it
       expect(withKeptSecrets(name, masked, value)).toBe(value);
     }),
     { numRuns: 1000 },
+  );
+});
+
+test('a value of any shape can be masked', async () => {
+  const key = fc.constantFrom('recipients', 'container', 'value', 'name', 'id');
+  const { tree } = fc.letrec((tie) => ({
+    tree: fc.oneof(
+      { maxDepth: 4 },
+      fc.jsonValue({ maxDepth: 0 }),
+      fc.array(tie('tree')),
+      fc.dictionary(key, tie('tree')),
+    ),
+  }));
+  await fc.assert(
+    fc.property(fc.array(key), tree, tree, (path, value, cib) => {
+      expect(maskEdits([{ type: 'insert', path, value: value as Json }], cib, cib)).toHaveLength(1);
+    }),
   );
 });

@@ -1,12 +1,17 @@
 import { expect, test } from 'vitest';
 import { inspect } from 'node:util';
 import {
+  applyChange,
+  type Cib,
+  diff,
   echoesIn,
+  emptyCib,
   importCib,
   isSecretName,
   maskCib,
   maskCommandLine,
   maskedCommand,
+  maskEdits,
   maskInPlace,
   maskSecrets,
   maskValue,
@@ -174,4 +179,26 @@ test('a masked CIB has no private parameter, no container variable, and no diges
   if (!imported.ok) throw new Error(JSON.stringify(imported.error));
   const kept = JSON.stringify(maskCib(imported.value.cib)).match(/Zebra|plain|(?:all|rest)-\w+/g);
   expect(kept).toEqual(['plain', 'rest-db', 'all-ip', 'rest-ip']);
+});
+
+test('edits and conflicts show values, but no secrets', () => {
+  const cibWith = (text: string, ...more: readonly string[]): Cib => {
+    const pairs = [
+      { id: 'a', name: 'passwd', value: `Zebra-${text}` },
+      { id: 'b', name: 'host', value: text },
+    ];
+    const recipients = ['first', ...more].map((id) => ({
+      id,
+      value: `https://Zebra/${text}`,
+      meta: [],
+      parameters: [],
+    }));
+    const alerts = [{ id: 'chat', path: 'systole:webhook', meta: [], parameters: [{ id: 'p', pairs }], recipients }];
+    return { ...emptyCib, configuration: { ...emptyCib.configuration, alerts } };
+  };
+  const [before, after] = [cibWith('old'), cibWith('new', 'second')];
+  const change = diff(before, after);
+  const words = (data: unknown) => JSON.stringify(data).match(/Zebra|old|new|other/g);
+  expect(words(maskEdits(change.edits, before, after))).toEqual(['old', 'new']);
+  expect(words(applyChange(cibWith('other', 'second'), change))).toEqual(['old', 'other']);
 });

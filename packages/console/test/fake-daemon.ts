@@ -13,6 +13,7 @@ import type {
 } from '@systole/api';
 import {
   type Availabilities,
+  type AgentForm,
   type ConfigurationText,
   type ConsoleCeiling,
   type ConsoleStatus,
@@ -159,6 +160,7 @@ export class FakeDaemon {
   readonly actions: DoRequest[] = [];
   timeline: Timeline = { rows: [], missing: [], hasEarlier: false, failovers: [] };
   availability: Availabilities = { resources: [] };
+  agentForm: AgentForm = { summary: '', parameters: [], operations: [] };
   configuration: ConfigurationText = { version: '0.41.2', items: [] };
   changes: readonly ConfigurationRow[] = [];
   difference = '';
@@ -241,6 +243,7 @@ export class FakeDaemon {
     app.get(consoleRoutes.failovers, ({ json }) => json({ failovers: this.timeline.failovers }));
     app.get(consoleRoutes.availability, ({ json }) => json(this.availability));
     app.get(consoleRoutes.configuration, ({ json }) => json(this.configuration));
+    app.get(consoleRoutes.agents, ({ json }) => json(this.agentForm));
     app.get(consoleRoutes.changes, ({ json }) => json({ changes: this.changes }));
     app.get(consoleRoutes.difference, ({ json }) => json({ difference: this.difference }));
     app.post(consoleRoutes.handover, ({ json }) => json({ pass: 'p1.0.go', until: Date.now() }));

@@ -29,6 +29,23 @@ describe('the history pages', { ...skipIf(unmet), timeout }, () => {
     await page.getByText('systole history transition show tr_1').waitFor();
   });
 
+  test('the field of a secret keeps, replaces or removes it as a whole', async () => {
+    const values = { agent: 'stonith:fence_ipmilan', parameters: [['password', '******']] as const, operations: [] };
+    fixture.daemon.configuration = { version: '0.41.2', items: [{ kind: 'primitive', id: 'ipmi', text: '', values }] };
+    const page = await fixture.signedIn({}, '/edit?kind=primitive&id=ipmi');
+    const field = page.getByLabel('password', { exact: true });
+    const previewed = () => expect.poll(() => fixture.daemon.previews.at(-1), { timeout });
+    await field.press('Backspace');
+    await field.pressSequentially('x');
+    await previewed().toEqual({ lines: ['resource param ipmi set password x'] });
+    await field.press('Backspace');
+    expect(await field.getAttribute('placeholder')).toBe('unchanged');
+    await page.getByRole('button', { name: 'Remove password' }).click();
+    await previewed().toEqual({ lines: ['resource param ipmi delete password'] });
+    // Chromium expects a sign-in form.
+    expect(fixture.browserLog.splice(0).filter((line) => !line.includes('Password forms should have'))).toEqual([]);
+  });
+
   test('the event log hides protocol events by default, filters, pages, and names nodes that did not respond', async () => {
     fixture.daemon.timeline = { ...fixture.daemon.timeline, missing: ['n3'] };
     const page = await fixture.signedIn({}, '/timeline');

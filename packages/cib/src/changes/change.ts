@@ -10,6 +10,7 @@
 import { defined, fail, ok, type Result } from '@systole/kernel';
 import type { Cib } from '../model/cib.ts';
 import { afterConfigurationChange, afterStatusChange, type CibVersion } from '../model/version.ts';
+import { maskAt } from '../secrets/edits.ts';
 
 export type Json = string | number | boolean | readonly Json[] | { readonly [key: string]: Json };
 
@@ -31,7 +32,7 @@ export interface Change {
   readonly edits: readonly Edit[];
 }
 
-/** An edit that cannot be applied, because the value at `path` is not the expected one. */
+/** An edit that cannot be applied, because the value at `path` is not the expected one. Secrets are masked. */
 export interface Conflict {
   readonly path: string;
   readonly expected: Json | undefined;
@@ -63,7 +64,14 @@ export function applyChange(cib: Cib, change: Change): Result<Cib, readonly Conf
   for (const edit of change.edits) {
     const applied = applyEdit(document, edit, 0);
     if (applied.ok) document = applied.value;
-    else conflicts.push(applied.error);
+    else {
+      const { path, expected, found } = applied.error;
+      conflicts.push({
+        path,
+        expected: maskAt(document, edit.path, expected),
+        found: maskAt(document, edit.path, found),
+      });
+    }
   }
   if (conflicts.length > 0) return fail(conflicts);
   const version = touchesConfiguration(change) ? afterConfigurationChange(cib.version) : afterStatusChange(cib.version);

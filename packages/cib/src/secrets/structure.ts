@@ -20,6 +20,7 @@ type IsExempt = (id: string) => boolean;
 const isExempted = ({ id }: Readonly<Record<string, unknown>>, isExempt: IsExempt | undefined): boolean =>
   typeof id === 'string' && isExempt?.(id) === true;
 
+/** The data may have any shape, because a change is masked before it is validated. */
 export function maskSecrets<T>(data: T, mask: Mask = () => hidden, isExempt?: IsExempt): T {
   if (Array.isArray(data)) return data.map((element: unknown) => maskSecrets(element, mask, isExempt)) as T;
   if (!isRecord(data) || isExempted(data, isExempt)) return data;
@@ -28,20 +29,25 @@ export function maskSecrets<T>(data: T, mask: Mask = () => hidden, isExempt?: Is
   const fields = Object.entries(data).map(([key, field]) => {
     // A procedure's input is JSON in a string, and may contain changes of parameters.
     if (key === 'input' && 'progress' in data) return [key, hidden];
-    if (key === 'container' && 'containerType' in data) return [key, maskFields(field as Fields, mask)];
+    if (key === 'container' && isRecord(field)) return [key, maskFields(field, mask)];
     const masked = maskSecrets(field, mask, isExempt);
     if (key !== 'recipients' || !Array.isArray(masked)) return [key, masked];
-    const recipient = (one: Fields): Fields =>
-      isExempted(one, isExempt) ? one : { ...one, value: maskRecipient(one['value'] ?? '', mask) };
+    const recipient = (one: unknown): unknown =>
+      isRecord(one) && typeof one['value'] === 'string' && !isExempted(one, isExempt)
+        ? { ...one, value: maskRecipient(one['value'], mask) }
+        : one;
     return [key, masked.map(recipient)];
   });
   return Object.fromEntries(fields) as T;
 }
 
-type Fields = Readonly<Record<string, string>>;
-
-const maskFields = (fields: Fields, mask: Mask): Fields =>
-  Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, maskValue(name, value, mask)]));
+const maskFields = (fields: object, mask: Mask): object =>
+  Object.fromEntries(
+    Object.entries(fields).map(([name, value]) => [
+      name,
+      typeof value === 'string' ? maskValue(name, value, mask) : value,
+    ]),
+  );
 
 /** The secrets that `maskSecrets` replaces, in the order of their places. */
 export function secretsIn(data: unknown): readonly Secret[] {

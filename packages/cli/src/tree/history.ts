@@ -140,7 +140,8 @@ export const history: Level = {
       word: 'show',
       summary: 'show a previous configuration',
       safety: 'read-only',
-      details: 'Specify a number from "history configurations", a transition ID or a policy engine input file.',
+      details:
+        'Specify a number from "history configurations", a transition ID or a policy engine input file. Secrets are masked.',
       arguments: [optional('NUMBER', 'configuration')],
       run: async (context, args) => (await configurationCommands()).showConfiguration(context, args),
     },

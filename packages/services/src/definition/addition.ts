@@ -1,6 +1,6 @@
 /** Plans `service add`: the resources of the new service, and the input of its procedure. */
 import type { StatusReport } from '@systole/api';
-import { type Cib, type Configuration, diff, servicesOfConfiguration } from '@systole/cib';
+import { type Cib, type Configuration, diff, maskSecrets, secretsIn, servicesOfConfiguration } from '@systole/cib';
 import { indented, sh } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { moveResource } from '@systole/language/edits/placement';
@@ -64,18 +64,18 @@ export function withNewService(
   const base = fitted(before, name, text);
   const hasOnePart = programs.length === 1 && settings.addresses.length <= 1;
   const fitsRecipe = settings.needs.length === 0 && (settings.fastFailoverMs ?? settings.checkTimeout) === undefined;
-  if (hasOnePart && fitsRecipe && declaredStorage(settings) === undefined)
-    return { configuration: withMarks(base, name), text };
+  const isRecipe = hasOnePart && fitsRecipe && declaredStorage(settings) === undefined;
   // Each program gets its own defaults, and not those of the last one.
   const named = new Set<Setting>([...request.named, ...timeouts]);
-  const configuration = withMarks(withSettings(base, { ...request, named }, programs), name);
+  const configuration = withMarks(isRecipe ? base : withSettings(base, { ...request, named }, programs), name);
   const items = fromConfiguration(configuration);
   const added = items.filter(
     ({ id, kind }) => ['primitive', 'group', 'clone', 'constraint'].includes(kind) && !known.find(id),
   );
+  if (isRecipe && secretsIn(added).length === 0) return { configuration, text };
   return {
     configuration,
-    text: printItems(added, items)
+    text: printItems(maskSecrets(added), items)
       .replaceAll(/ *\\\n\s*/g, ' ')
       .trimEnd(),
   };

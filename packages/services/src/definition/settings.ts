@@ -6,6 +6,7 @@ import {
   dataNodeOf,
   fastFailoversOf,
   healthChecks,
+  hidden,
   maskValue,
   operationAttributes,
   optionValue,
@@ -248,11 +249,14 @@ export function differences(before: Settings, after: Settings): readonly Differe
     (option) => valuesOf(before, option).join('\n') !== valuesOf(after, option).join('\n'),
   );
   const isUnexplained = isReordered && isMixed && !changed.includes('unit') && !changed.includes('command');
-  return [...(isUnexplained ? ['unit', 'command'] : []), ...changed].map((option) => ({
-    option,
-    before: valuesOf(withoutSecretSettings(before), option),
-    after: valuesOf(withoutSecretSettings(after), option),
-  }));
+  return [...(isUnexplained ? ['unit', 'command'] : []), ...changed].map((option) => {
+    const [old, now] = [valuesOf(before, option), valuesOf(after, option)];
+    const shown = valuesOf(withoutSecretSettings(before), option);
+    // A value in which only a secret has changed would look the same.
+    const marked = (masked: string, index: number): string =>
+      shown.includes(masked) && !old.includes(now[index] ?? '') ? masked.replaceAll(hidden, `${hidden}NEW`) : masked;
+    return { option, before: shown, after: valuesOf(withoutSecretSettings(after), option).map(marked) };
+  });
 }
 
 export const describeDifference = ({ option, before, after }: Difference): string =>

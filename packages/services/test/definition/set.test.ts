@@ -6,7 +6,13 @@ import { fastWiki } from '../../../../test/support/fast-failover.ts';
 import { commandLine } from '../../../cli/src/commands/service/procedure.ts';
 import { configured } from '../../../cli/test/support.ts';
 import { describeEffects, stagesOf, startupOf } from '../../src/definition/change-plan.ts';
-import { optionsOf, parameterOf, withoutSecretSettings } from '../../src/definition/settings.ts';
+import {
+  describeDifference,
+  differences,
+  optionsOf,
+  parameterOf,
+  withoutSecretSettings,
+} from '../../src/definition/settings.ts';
 import { outsideCopies } from '../../src/definition/unit-installation.ts';
 import { routeMeta, routeParameter } from '../../src/definition/value-routes.ts';
 import { fitted } from '../../src/recipes/fitted.ts';
@@ -39,6 +45,18 @@ describe('the settings of a service', () => {
     expect(commandLine('set', ['web', '--env', 'KEY=x', '--unset', 'ip=10.0.0.1'])).toBe(
       "service set web --env 'KEY=******' --unset ip=10.0.0.1",
     );
+  });
+
+  test.each(['', ' --command b'])('are announced without secrets, and a replaced one is marked:%s', (more) => {
+    const { text, configuration } = added(
+      service(`web --command a --env A=Zebra --env B=Zebra --ip 10.0.0.100${more}`),
+    );
+    expect(text).toContain('environment="A=****** B=******"');
+    const changed = differences(
+      settingsOf(configuration, 'web'),
+      settingsOf(set(configuration, 'web --env B=2'), 'web'),
+    );
+    expect(changed.map(describeDifference)).toEqual(['--env: A=******, B=****** → A=******, B=******NEW']);
   });
 
   test('belong to its program if it has other parts', () => {

@@ -1,6 +1,6 @@
 /** `systole cib`: XML export and shadow copies. Import is in `import.ts`. */
 import { existsSync } from 'node:fs';
-import { applyChange, type Cib, diff, emptyCib, exportCib, importCib } from '@systole/cib';
+import { applyChange, type Cib, diff, emptyCib, exportCib, importCib, maskEdits } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { fromConfiguration } from '@systole/language/model/items';
 import { Session } from '@systole/language/session';
@@ -131,6 +131,6 @@ export async function compare(context: Context, args: readonly string[]): Promis
   const [before, after] = [await anyCib(context, first), await anyCib(context, second)];
   const { edits } = diff(before, { ...before, configuration: after.configuration });
   const text = diffItems(fromConfiguration(before.configuration), fromConfiguration(after.configuration));
-  context.answer(edits, text === '' ? 'no differences' : text);
+  context.answer(maskEdits(edits, before, after), text === '' ? 'no differences' : text);
   return edits.length === 0 ? exitStatus.done : exitStatus.failed;
 }

@@ -3,7 +3,16 @@
  * configurations.
  */
 import { existsSync } from 'node:fs';
-import { type Configuration, diff, emptyCib, type Origin, originOf, withoutFacts } from '@systole/cib';
+import {
+  type Configuration,
+  diff,
+  emptyCib,
+  maskEdits,
+  maskSecrets,
+  type Origin,
+  originOf,
+  withoutFacts,
+} from '@systole/cib';
 import { diffItems } from '@systole/diagnostics/decision/diff';
 import { undoCandidates } from '@systole/diagnostics/history/undo-candidates';
 import { formatTime } from '@systole/diagnostics/text/time';
@@ -46,7 +55,7 @@ function epochOf(text: string): number {
 }
 
 export async function showConfiguration(context: Context, args: readonly string[]): Promise<void> {
-  const configuration = await configurationOf(context, args[0]);
+  const configuration = maskSecrets(await configurationOf(context, args[0]));
   context.answerExactly(configuration, () => printConfiguration(configuration));
 }
 
@@ -56,7 +65,10 @@ export async function compare(context: Context, args: readonly string[]): Promis
   const [before, after] = await Promise.all([configurationOf(context, from), configurationOf(context, to)]);
   const { edits } = diff({ ...emptyCib, configuration: before }, { ...emptyCib, configuration: after });
   const text = diffItems(fromConfiguration(before), fromConfiguration(after));
-  context.answer(edits, text === '' ? 'no differences' : text);
+  context.answer(
+    maskEdits(edits, { configuration: before }, { configuration: after }),
+    text === '' ? 'no differences' : text,
+  );
 }
 
 /**

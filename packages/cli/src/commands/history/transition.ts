@@ -3,7 +3,7 @@
  * the policy engine again locally, which yields complete reasons, unlike the log.
  */
 import { gzipSync } from 'node:zlib';
-import { type Cib, diff, exportCib, formatPath, formatVersion, withoutFacts } from '@systole/cib';
+import { type Cib, diff, exportCib, formatPath, formatVersion, maskEdits, withoutFacts } from '@systole/cib';
 import { SystoleError, withErrorContext } from '@systole/kernel';
 import { summarize } from '@systole/pe';
 import { fromConfiguration } from '@systole/language/model/items';
@@ -261,7 +261,8 @@ async function compare(context: Context, words: readonly string[]): Promise<numb
   const names = showsStatus ? words.slice(0, -1) : words;
   few('diff', names, 2);
   const [before, after] = await pairOf(context, names);
-  const { edits } = diff(before, { ...before, configuration: after.configuration, status: after.status });
+  const change = diff(before, { ...before, configuration: after.configuration, status: after.status });
+  const edits = maskEdits(change.edits, before, after);
   const status = edits.filter(({ path }) => path[0] === 'status');
   const configuration = edits.filter(({ path }) => path[0] === 'configuration');
   const facts = {
