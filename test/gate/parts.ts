@@ -128,6 +128,22 @@ const testing: readonly Part[] = [
   },
 ];
 
+/** Newer programs answer differently, so the agents also run with those of the platforms in `test/lab/platform.ts`. */
+const platforms: readonly Part[] = [
+  ...['debian-13', 'uutils-german'].map((platform): Part => ({
+    name: `contracts-${platform}`,
+    kind: 'heavy',
+    command: `LAB_PLATFORM=${platform} node test/lab/on-platform.ts vitest run --project contract packages/ra`,
+    inputs: codeOf('lrm', 'packages/{ra,linux}/**', 'test/lab/**'),
+  })),
+  ...Object.entries({ web: 'debian-13', replication: 'uutils-german' }).map(([examples, platform]): Part => ({
+    name: `examples-${examples}-${platform}`,
+    kind: 'heavy',
+    command: `LAB_PLATFORM=${platform} npm run netns -- test/netns/examples-${examples}.test.ts`,
+    inputs: programsAnd(`test/netns/examples-${examples}.test.ts`),
+  })),
+];
+
 const faultsFile = 'test/netns/service-faults.test.ts';
 
 /** `heavyFiles` are the test files that use all CPUs or boot a guest kernel. */
@@ -148,5 +164,5 @@ export function gateParts(heavyFiles: readonly string[]): readonly Part[] {
       command: `npm run netns -- ${faultsFile} -t 'table: .?${name}.? .*every'`,
       inputs: programsAnd(faultsFile),
     }));
-  return [...computing, ...testing, ...daemons, ...faults];
+  return [...computing, ...testing, ...platforms, ...daemons, ...faults];
 }

@@ -19,6 +19,7 @@ import {
 } from '../lab/installed-kernel-machines.ts';
 import { type InstalledMachines, type InstallOptions, openInstalledMachines } from '../lab/installed-machines.ts';
 import { ManagementBoards } from '../lab/management-boards.ts';
+import { forPlatform } from '../lab/platform.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { read, root } from '../support/repository.ts';
@@ -60,7 +61,7 @@ let debianPackage: Promise<string> | undefined;
 
 /** The packages from Debian's archive that the `apt install` commands of a text name. */
 export const packagesIn = (markdown: string): readonly string[] =>
-  stepsOf(markdown)
+  stepsOf(forPlatform(markdown))
     .flatMap(({ script }) => [...script.matchAll(/^apt install ([^#\n]*)/gmu)])
     .flatMap(([, words = '']) => words.trim().split(/\s+/u))
     .filter((word) => /^[a-z0-9][a-z0-9.+-]*$/u.test(word));
@@ -135,10 +136,10 @@ export class ExampleCluster implements AsyncDisposable {
     return this.#options.members ?? this.#options.nodes;
   }
 
-  #withLabAddresses(text: string): string {
+  #forLab(text: string): string {
     return Object.entries({ '10.77.2.': '10.77.0.20', ...this.#options.addresses }).reduce(
       (result, [published, actual]) => result.replaceAll(published, actual),
-      text,
+      forPlatform(text),
     );
   }
 
@@ -148,7 +149,7 @@ export class ExampleCluster implements AsyncDisposable {
     await cp(join(root, 'examples', name), this.directory, { recursive: true });
     const entries = await readdir(this.directory, { recursive: true, withFileTypes: true });
     for (const path of entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name)))
-      await writeFile(path, this.#withLabAddresses(await readFile(path, 'utf8')));
+      await writeFile(path, this.#forLab(await readFile(path, 'utf8')));
   }
 
   /** Forms a cluster as the manual's IPMI pair does. `options` are added to `systole cluster init`. */
@@ -209,7 +210,7 @@ export class ExampleCluster implements AsyncDisposable {
     const known: typeof places = { 'every node': this.#options.nodes, 'a client': ['client'], ...places };
     await perform(steps, {
       machinesAt: (place) => known[place] ?? [place],
-      sh: (node, script) => this.trySh(node, this.#withLabAddresses(script)),
+      sh: (node, script) => this.trySh(node, this.#forLab(script)),
       eventually: (check) => this.eventually(check),
     });
   }

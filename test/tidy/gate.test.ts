@@ -29,9 +29,9 @@ describe('a change', () => {
 
   test('of the shell repeats every part with daemons, but no seed', () => {
     const repeated = repeatedAfter('packages/cli/src/main.ts');
-    expect([...inputs.keys()].filter((name) => /^(?:netns|faults)-/u.test(name) && !repeated.includes(name))).toEqual(
-      [],
-    );
+    expect(
+      [...inputs.keys()].filter((name) => /^(?:netns|faults|examples)-/u.test(name) && !repeated.includes(name)),
+    ).toEqual([]);
     expect(repeated).not.toContain('seeds-mixed');
   });
 

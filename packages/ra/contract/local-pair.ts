@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { tryRun, until } from '../../../test/lab/command.ts';
+import { platform, postgresqlPrograms } from '../../../test/lab/platform.ts';
 
-export const programs = '/usr/lib/postgresql/15/bin';
+export const programs: string = postgresqlPrograms;
 export const nodes = ['n1', 'n2'] as const;
 export type Node = (typeof nodes)[number];
 
@@ -42,7 +43,7 @@ export class LocalPair implements AsyncDisposable {
         node,
         `chown postgres /var/lib
         owner initdb -N -A trust --wal-segsize=1 $DATA
-        printf '%s\\n' "listen_addresses = ''" "fsync = off" "shared_buffers = 8MB" >>$DATA/postgresql.conf`,
+        printf '%s\\n' "listen_addresses = ''" "fsync = off" "shared_buffers = 8MB" "lc_messages = '${platform.locale}'" >>$DATA/postgresql.conf`,
       );
     }
     // Autovacuum does this to a server that has been running for a while.

@@ -5,9 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { postgresqlPrograms as programs } from '../../../test/lab/platform.ts';
 import { needs, skipIf } from '../../../test/support/needs.ts';
-
-const programs = '/usr/lib/postgresql/15/bin';
 
 /** Makes three states of a former primary, and a successor that has received everything in `clean`. */
 const makeData = `

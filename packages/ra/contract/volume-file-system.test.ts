@@ -90,7 +90,7 @@ describe('a volume on a loop device', skipIf(tools.unmet), () => {
     });
 
     test('by a container without Perl on the host, by terminating the container', async () => {
-      const script = `${container} mkdir bin; ln -s /bin/false bin/perl; PATH=$PWD/bin:$PATH`;
+      const script = `${container} mkdir bin; echo 'exit 1' >bin/perl; chmod +x bin/perl; PATH=$PWD/bin:$PATH`;
       expect(await releaseAfter(script, '[ ! -e image/executed ] || echo executed')).toBe('released');
     });
 

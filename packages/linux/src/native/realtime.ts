@@ -13,8 +13,8 @@
  * with `--single-threaded`, which removes these stalls. Setting the flag at run time crashes V8.
  *
  * The unit file prevents swapping with MemorySwapMax=0. `mlockall` does not work: V8 unmaps and protects pages in ways
- * that the kernel refuses for locked memory, and Node 24 then aborts ("Check failed: 0 == ret" in FreePages, seen at
- * exit, also with MCL_ONFAULT).
+ * that the kernel refuses for locked memory, and Node.js then aborts ("Check failed: 0 == ret",
+ * also with MCL_ONFAULT).
  */
 import os from 'node:os';
 import { callC } from './library.ts';
