@@ -164,6 +164,7 @@ export const mayTouchNode: readonly string[] = [
 /** Node.js modules without I/O, and the packages that may import them. */
 export const mayCalculate: Readonly<Record<string, readonly string[]>> = {
   cib: ['node:crypto', 'node:zlib'],
+  diagnostics: ['node:util'], // to compare lines
   messaging: ['node:crypto', 'node:zlib'],
   quorum: ['node:zlib'],
   node: ['node:zlib'], // storage/records.ts

@@ -3,7 +3,7 @@
  * daemon's programs, with one process per disk, so that a hung disk does not delay the others.
  */
 import { randomBytes } from 'node:crypto';
-import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { isAbsolute } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -11,6 +11,7 @@ import type { SelfFencingReport } from '@systole/api';
 import { ignoreCodes, isJson, SystoleError, withErrorContext } from '@systole/kernel';
 import { type RunFailure, runFile } from '@systole/machine/system/run-file';
 import { type Document, parseDocument } from 'yaml';
+import { replaceFile } from '../host/replace-file.ts';
 import { table } from '../render/table.ts';
 import { pairArgument } from '../shell/arguments.ts';
 import type { Context } from '../shell/context.ts';
@@ -102,8 +103,7 @@ function readNodeFile(context: Context): NodeFile {
  */
 function writeNodeFile(context: Context, { path, document, isJson: staysJson }: NodeFile): void {
   const text = staysJson ? `${JSON.stringify(document.toJS(), undefined, 2)}\n` : document.toString();
-  writeFileSync(`${path}.new`, text, { mode: statSync(path).mode, flush: true });
-  renameSync(`${path}.new`, path);
+  replaceFile(path, text);
   context.answer(
     settingsOf(document),
     `wrote ${path}; the change applies when the daemon starts. If it is running, restart it: systole cluster restart`,

@@ -3,7 +3,7 @@
  * Reads and CIB changes are served from the copy, and all other actions are refused. Commands therefore need no special
  * code to leave the cluster unchanged.
  */
-import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import type { ChangeRequest, StatusReport } from '@systole/api';
 import { Client, routes, type Transport, type TransportRequest } from '@systole/api/client';
@@ -15,6 +15,7 @@ import { decodeText } from '@systole/language/text/decode';
 import { readCibXml } from './cib-xml.ts';
 import { ignoreRequestError } from './failure.ts';
 import { readShadow, writeShadow } from './shadow-copies.ts';
+import { replaceFile } from '../host/replace-file.ts';
 import { clusterTimeZone } from '../host/time-zone.ts';
 
 /** Identifies the copy in use. */
@@ -54,12 +55,7 @@ function writeCopy(copy: CopyInUse, cib: Cib): void {
     writeShadow(copy.shadow, cib);
     return;
   }
-  // Replace the file atomically and preserve its mode.
-  const aside = `${copy.file}.new`;
-  withErrorContext('failed', `cannot write ${copy.file}`, () => {
-    writeFileSync(aside, exportCib(cib), { mode: statSync(copy.file).mode & 0o777, flush: true });
-    renameSync(aside, copy.file);
-  });
+  withErrorContext('failed', `cannot write ${copy.file}`, () => replaceFile(copy.file, exportCib(cib)));
 }
 
 /** Serves a request from the copy. Reads that the copy cannot serve, such as the history, are passed on to `live`. */

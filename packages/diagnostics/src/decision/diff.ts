@@ -1,4 +1,5 @@
 /** Compares two configurations statement by statement. */
+import { diff } from 'node:util';
 import { changedPlaces, hidden, isEqual, type Json, type Mask, maskSecrets } from '@systole/cib';
 import { byKey, type Item, wordOf } from '@systole/language/model/items';
 import { printItems } from '@systole/language/print/print';
@@ -64,36 +65,5 @@ function changed(before: string, after: string): readonly string[] {
       .map((line) => line.replace(/ \\$/, ''));
   const [old, now] = [clean(before), clean(after)];
   if (old.join('\n') === now.join('\n')) return [];
-  const common = longestCommon(old, now);
-  const lines: string[] = [];
-  let [a, b] = [0, 0];
-  for (const line of [...common, undefined]) {
-    while (a < old.length && old[a] !== line) lines.push(`- ${old[a++]}`);
-    while (b < now.length && now[b] !== line) lines.push(`+ ${now[b++]}`);
-    if (line !== undefined) lines.push(`  ${line}`);
-    a += 1;
-    b += 1;
-  }
-  return lines;
-}
-
-/** Longest common subsequence. Statements are short, so the quadratic algorithm is fast enough. */
-function longestCommon(a: readonly string[], b: readonly string[]): readonly string[] {
-  const lengths = Array.from({ length: a.length + 1 }, () => Array.from(b, () => 0));
-  for (let i = a.length - 1; i >= 0; i -= 1) {
-    for (let j = b.length - 1; j >= 0; j -= 1) {
-      const row = lengths[i] ?? [];
-      row[j] = a[i] === b[j] ? (lengths[i + 1]?.[j + 1] ?? 0) + 1 : Math.max(lengths[i + 1]?.[j] ?? 0, row[j + 1] ?? 0);
-    }
-  }
-  const result: string[] = [];
-  for (let i = 0, j = 0; i < a.length && j < b.length;) {
-    if (a[i] === b[j]) {
-      result.push(a[i] ?? '');
-      i += 1;
-      j += 1;
-    } else if ((lengths[i + 1]?.[j] ?? 0) >= (lengths[i]?.[j + 1] ?? 0)) i += 1;
-    else j += 1;
-  }
-  return result;
+  return diff(old, now).map(([side, line]) => `${side === 0 ? ' ' : side === 1 ? '-' : '+'} ${line}`);
 }

@@ -6,9 +6,12 @@ import { renameSync, writeFileSync } from 'node:fs';
 import { open, rename, unlink, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
+/** The temporary file has this ending. A crash can leave it behind. */
+export const temporaryEnding = '.new';
+
 /** Resolves once the new content is on disk. @throws on failure, in which case the old content is still on disk. */
-export async function replaceFile(path: string, content: string, mode: number): Promise<void> {
-  const aside = `${path}.new`;
+export async function replaceFile(path: string, content: string | Uint8Array, mode: number): Promise<void> {
+  const aside = path + temporaryEnding;
   try {
     await unlink(aside).catch(() => undefined); // remove leftovers of a crash, and never write through another user's symbolic link
     await writeFile(aside, content, { mode, flag: 'wx', flush: true });
@@ -22,8 +25,8 @@ export async function replaceFile(path: string, content: string, mode: number): 
 
 /** Replaces a file without flushing, for state that need not survive a reboot. @throws if the file system is full. */
 export function replaceUnflushed(path: string, content: string, mode = 0o600): void {
-  writeFileSync(`${path}.new`, content, { mode });
-  renameSync(`${path}.new`, path);
+  writeFileSync(path + temporaryEnding, content, { mode });
+  renameSync(path + temporaryEnding, path);
 }
 
 /** Flushes a directory's entries to disk. */

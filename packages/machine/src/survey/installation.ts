@@ -2,7 +2,7 @@
 import { createSocket } from 'node:dgram';
 import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { BlockList, isIPv6 } from 'node:net';
+import { isIPv6 } from 'node:net';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Installation, ServiceSurveyRequest } from '@systole/api';
@@ -10,6 +10,7 @@ import { requiredEnvironmentFiles, withParts } from '@systole/diagnostics/findin
 import { persistentTimerWarning, timeSpanMs } from '@systole/diagnostics/findings/unit-hazards';
 import { defined, ignoreCodes } from '@systole/kernel';
 import { separateStorageOf } from '@systole/linux/system/separate-storage';
+import { subnetContains } from '@systole/services/definition/subnet';
 import { type Interface, listOf } from '../system/network-state.ts';
 import { runFile } from '../system/run-file.ts';
 import { inspectionMs, systemctlOutput } from '../system/systemctl.ts';
@@ -282,12 +283,9 @@ async function filesOf(
 
 /** A datagram makes the kernel resolve the address, which works for both families and through any firewall. */
 async function ownerOf(address: string, networks: Installation['networks']): Promise<string | undefined> {
-  const family = isIPv6(address) ? 'ipv6' : 'ipv4';
-  const connected = new BlockList();
-  for (const one of networks) connected.addSubnet(one.address, one.prefix, isIPv6(one.address) ? 'ipv6' : 'ipv4');
-  if (!connected.check(address, family)) return undefined;
+  if (!networks.some((one) => subnetContains(`${one.address}/${one.prefix}`, address))) return undefined;
   await succeeds('ip', 'neighbour', 'flush', 'to', address);
-  const socket = createSocket(family === 'ipv6' ? 'udp6' : 'udp4');
+  const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4');
   // An error, such as "host unreachable", says no more than the neighbour table does.
   socket.on('error', () => undefined).send('', 9, address, () => undefined);
   await sleep(neighbourMs);

@@ -1,13 +1,13 @@
 /** `systole backup`: saves the cluster configuration, and this node's settings, keys and secrets. */
-import { existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import process from 'node:process';
 import { emptyCib, exportCib } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { SystoleError, withErrorContext } from '@systole/kernel';
 import { parentsOf } from '@systole/machine/system/parents';
 import { parse } from 'yaml';
 import type { Context } from '../../shell/context.ts';
 import { nodeFilePath } from '../../shell/node-file.ts';
+import { replaceFile } from '../../host/replace-file.ts';
 import { secretsDirectory } from '../../host/secret-files.ts';
 import { type ArchivedEntry, type ArchivedFile, packBackup } from './archive.ts';
 import { ownershipOf } from './ownership.ts';
@@ -75,15 +75,10 @@ function directoriesOf(files: readonly ArchivedFile[], directory: string): reado
 
 /** Replaces an earlier backup only once the new one is complete. */
 function writeArchive(file: string, bytes: Uint8Array): void {
-  const partial = `${file}.${process.pid}.partial`;
-  try {
+  withErrorContext('failed', `cannot write ${file}`, () => {
     if (statSync(file, { throwIfNoEntry: false })?.isFile() === false) throw new Error('it is not a regular file');
-    writeFileSync(partial, bytes, { mode: 0o600, flag: 'wx', flush: true });
-    renameSync(partial, file);
-  } catch (error) {
-    rmSync(partial, { force: true });
-    throw new SystoleError('failed', `cannot write ${file}: ${(error as Error).message}`, { cause: error });
-  }
+    replaceFile(file, bytes, 0o600);
+  });
 }
 
 export async function backup(context: Context, [file = '']: readonly string[]): Promise<void> {

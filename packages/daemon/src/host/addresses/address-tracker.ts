@@ -6,7 +6,7 @@
  * address, and leaves a lost link to the cluster. Unmanaged resources are not listed, because nothing may be changed for
  * them.
  */
-import { renameSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   type Configuration,
@@ -19,6 +19,7 @@ import {
 import { failureAttributes, nodeState, transientAttributes } from '@systole/crm';
 import type { KernelEvents } from '@systole/linux/native/kernel-events';
 import { errorText } from '@systole/linux/system/error-text';
+import { replaceUnflushed } from '@systole/linux/system/replace-file';
 import type { Backend } from '../../http/request/backend.ts';
 import type { AddressProber, ProbedAddress } from '../announcer/address-prober.ts';
 import { gatewayFinder } from './gateway-finder.ts';
@@ -110,8 +111,7 @@ export class AddressTracker {
     const listed = this.#addresses.filter(({ isManaged }) => isManaged);
     this.#guarded('file', () => {
       if (listed.length === 0) return rmSync(this.#file, { force: true });
-      writeFileSync(`${this.#file}.new`, ` ${listed.map(({ resource }) => resource).join(' ')} \n`);
-      renameSync(`${this.#file}.new`, this.#file);
+      replaceUnflushed(this.#file, ` ${listed.map(({ resource }) => resource).join(' ')} \n`, 0o644);
     });
   }
 

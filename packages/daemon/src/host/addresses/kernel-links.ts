@@ -1,7 +1,8 @@
 /** Reads the state of network interfaces and the main routing table from the kernel. */
 import { closeSync, existsSync, openSync, readFileSync, readSync } from 'node:fs';
-import { BlockList, isIP } from 'node:net';
+import { isIP } from 'node:net';
 import { endianness } from 'node:os';
+import { subnetContains } from '@systole/services/definition/subnet';
 import type { LinkProblem } from '@systole/cib';
 import { ignoringCodes } from '@systole/kernel';
 
@@ -87,16 +88,10 @@ const ipv6Routes = (readTable = read): readonly TableRow[] =>
 
 function routeTo(address: string): Route | undefined {
   if (isIP(address) === 0) return undefined;
-  const family = isIP(address) === 4 ? 'ipv4' : 'ipv6';
-  const contains = ({ network, prefix }: TableRow): boolean => {
-    const subnet = new BlockList();
-    subnet.addSubnet(network, prefix, family);
-    return subnet.check(address, family);
-  };
-  return (family === 'ipv4' ? ipv4Routes() : ipv6Routes())
+  return (isIP(address) === 4 ? ipv4Routes() : ipv6Routes())
     .filter((row) => !['', 'lo', '*'].includes(row.interface))
     .toSorted((a, b) => b.prefix - a.prefix || a.metric - b.metric)
-    .find(contains);
+    .find(({ network, prefix }) => subnetContains(`${network}/${prefix}`, address));
 }
 
 /** The next hops of all routes. Those of default routes come first. */

@@ -6,12 +6,13 @@
  * Files are written atomically, and the next run removes leftover temporary files. Nothing waits for a write: a failure
  * is logged, the input is lost, and the cluster continues.
  */
-import { mkdir, readdir, readFile, rename, stat, unlink, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, stat, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 import type { InputRow, StoredInput } from '@systole/api';
 import { ignoreCodes, SystoleError } from '@systole/kernel';
+import { replaceFile, temporaryEnding } from '@systole/linux/system/replace-file';
 
 const compress = promisify(gzip);
 const decompress = promisify(gunzip);
@@ -29,7 +30,6 @@ export const inputBounds: InputBounds = { countMax: 1000, bytesMax: 64 * 1024 * 
 const waitingMax = 8;
 /** Maximum decompressed size: the largest CIB that messaging carries, plus a margin. */
 const inputBytesMax = 64 * 1024 * 1024;
-const asideEnding = '.new';
 const namePattern = /^(\d{8})_(\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}Z)_(\d+)_(tr_[\w-]+)\.json\.gz$/;
 
 export const inputDirectory = (state: string): string => join(state, 'policy-inputs');
@@ -118,15 +118,10 @@ export class InputStore {
     const { at, number, transition } = input;
     const row = { serial: (rows.at(-1)?.serial ?? 0) + 1, at, number, transition, bytes: packed.length };
     await this.#removeOldest(rows, packed.length);
-    const path = join(this.#directory, nameOf(row));
-    const aside = `${path}${asideEnding}`;
     try {
-      await writeFile(aside, packed, { mode: 0o600, flush: true });
-      await rename(aside, path);
+      await replaceFile(join(this.#directory, nameOf(row)), packed, 0o600);
     } catch (error) {
       this.#rows = undefined; // re-read the directory next time, whatever went wrong
-      // A partial file would only waste space on a full disk.
-      await unlink(aside).catch(() => undefined);
       throw error;
     }
     rows.push(row);
@@ -146,7 +141,7 @@ export class InputStore {
   async #prepare(): Promise<InputRow[]> {
     await mkdir(this.#directory, { recursive: true, mode: 0o700 });
     for (const name of await namesIn(this.#directory))
-      if (name.endsWith(asideEnding)) await remove(join(this.#directory, name)); // left by a run that was interrupted while writing
+      if (name.endsWith(temporaryEnding)) await remove(join(this.#directory, name)); // left by a run that was interrupted while writing
     return [...(await listInputs(this.#directory))];
   }
 }

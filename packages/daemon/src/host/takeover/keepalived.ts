@@ -2,9 +2,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
-import { rename, rm, writeFile } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
+import { replaceFile } from '@systole/linux/system/replace-file';
 import type { KeepalivedAct, KeepalivedFacts, RehearsedResource } from '@systole/api';
 import { networkState } from '@systole/machine/system/network-state';
 import { runFile } from '@systole/machine/system/run-file';
@@ -62,8 +63,7 @@ export class Keepalived {
   }
 
   async #save(saved: Saved): Promise<void> {
-    await writeFile(`${this.#file}.new`, JSON.stringify(saved), { mode: 0o600, flush: true });
-    await rename(`${this.#file}.new`, this.#file);
+    await replaceFile(this.#file, JSON.stringify(saved), 0o600);
   }
 
   savedFacts(): KeepalivedFacts | undefined {
