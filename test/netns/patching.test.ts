@@ -153,7 +153,7 @@ describe('patching', skipIf(tooSlow, notHere, needs(...required, paf).unmet), ()
     );
     await cluster.untilStatus(healthy);
 
-    // A package script starts its service on the drained node, and the update then fails.
+    // A package script tries to start its service on the drained node, and the update then fails.
     const failed = await cluster.machines.sh(broken, "systole node reboot --run 'systemctl start nginx; false'");
     expect(failed).toMatchObject({
       code: 1,
@@ -167,9 +167,8 @@ describe('patching', skipIf(tooSlow, notHere, needs(...required, paf).unmet), ()
     await cluster.machines.sh(broken, "systole node reboot --run 'kill -9 $PPID'");
     await cluster.untilStatus(/the command was killed/);
     await cluster.run(broken, 'systole node reboot --if-needed --run true');
-    await cluster.untilStatus(/www was started outside the cluster/);
-    await cluster.run(broken, 'systole resource cleanup www');
     await cluster.untilStatus(healthy);
+    expect(await cluster.run(broken, 'systole status')).not.toContain('started outside the cluster');
     expect(await cluster.bootIds()).toEqual(after);
 
     await cluster.run('n1', 'systole resource meta www set standby-files "/etc/nginx /etc/ssl/www.pem"');

@@ -516,7 +516,7 @@ describe('on machines with systemd', skipIf(tooSlow, notHere, needs('/lib/system
       await sh(
         'n1',
         `systole cluster enable; systole cluster wait_for_startup
-      printf '%s\\n' 'primitive app systemd:app' 'location home app 50: n1' \\
+      printf '%s\\n' 'primitive app systemd:app meta prevent-external-start=false' 'location home app 50: n1' \\
         'primitive power stonith:fence_true params pcmk_host_list=n1,n2 pcmk_delay_base=n1:15s' |
         systole --wait --force configure load update -`,
       );

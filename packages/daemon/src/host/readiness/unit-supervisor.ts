@@ -151,7 +151,10 @@ export class UnitSupervisor {
 
   #lock(): void {
     const guarded = this.#guarded();
-    if (guarded !== undefined) updateLocks(guarded);
+    // A triggered unit that is a resource itself has its own guard.
+    const triggersOf = (name: string): readonly string[] =>
+      this.#services.some(({ unit }) => unit === name) ? [] : (this.#units.get(name)?.triggeredBy ?? []);
+    if (guarded !== undefined) updateLocks(guarded, triggersOf);
   }
 
   #presences(): ReadonlyMap<string, Presence> {
