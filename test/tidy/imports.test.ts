@@ -147,7 +147,7 @@ describe('the source', () => {
     expect(wrong).toEqual([]);
   });
 
-  test('runs programs through `run-file.ts`, unless their output is not text, or the package is below `machine`', () => {
+  test('runs programs through `run-file.ts`, unless their output is not text, they need the terminal, or the package is below `machine`', () => {
     const direct = sources.filter(
       (file) =>
         /^import \{[^}]*\b(?:exec|execFile|\w+Sync)\b[^}]*\} from 'node:child_process'/mu.test(read(file)) &&
@@ -155,6 +155,7 @@ describe('the source', () => {
     );
     expect(direct.toSorted()).toEqual([
       'packages/cli/src/shell/compressed-file.ts',
+      'packages/cli/src/shell/secret-input.ts',
       'packages/machine/src/system/run-file.ts',
     ]);
   });

@@ -8,13 +8,13 @@ const matching = (pattern: RegExp): readonly string[] =>
   sources.filter((path) => pattern.test(read(path))).map((path) => path.replace('packages/', ''));
 
 test('a secret is revealed only to compare it, or to search for it', () => {
-  expect(matching(/\breveal\(|\(reveal\)/)).toEqual(['cib/src/secrets/echoes.ts', 'cib/src/secrets/kept.ts']);
+  expect(matching(/\breveal\(|\(reveal\)/)).toEqual(['cib/src/secret-echoes.ts', 'cib/src/secrets/kept.ts']);
 });
 
 test("text is searched for secrets only if it is another program's output", () => {
   expect(matching(/\bwithout(?:Echoes|Credentials|LoggedSecrets)\(/)).toEqual([
     'admission/src/lint/own-agents.ts',
-    'cib/src/secrets/echoes.ts',
+    'cib/src/secret-echoes.ts',
     'cli/src/commands/report/masking.ts',
     'daemon/src/host/cluster-query/resource-logs.ts',
     'daemon/src/host/readiness/local-standby-checks.ts',

@@ -11,13 +11,12 @@ export {
   type Change,
   type Conflict,
   diff,
-  type Edit,
   formatPath,
   invertChange,
   isEqual,
-  type Json,
   touchesConfiguration,
 } from './changes/change.ts';
+export type { Edit, Json } from './changes/edit.ts';
 export { changedElements } from './changes/changed-elements.ts';
 export { cibDigest, md5 } from './changes/digest.ts';
 export { originOf, mayWriteAgentState, type Origin, type ProcedureRun, type ServiceOrigin } from './changes/origin.ts';
@@ -64,13 +63,13 @@ export * from './configuration/primitives.ts';
 export * from './changes/restart-checks.ts';
 export * from './configuration/rolling-restart.ts';
 export * from './secrets/command-line.ts';
-export * from './secrets/echoes.ts';
-export { maskEdits } from './secrets/edits.ts';
+export * from './secret-echoes.ts';
+export { maskEdits } from './changes/masked-edits.ts';
 export * from './secrets/kept.ts';
-export { hidden, type Mask, reveal, type Secret } from './secrets/secret.ts';
+export { hidden, type Mask, reveal, type Secret } from './secret-values/secret.ts';
 export { maskCib, maskRecipient, maskSecrets, secretsIn } from './secrets/structure.ts';
-export { isSecretName, maskValue, maskVariable } from './secrets/values.ts';
-export { quotedWord } from './secrets/words.ts';
+export { isSecretName, maskValue, maskVariable } from './secret-values/values.ts';
+export { quotedWord } from './secret-values/words.ts';
 export type { AttributeSet, DateExpression, Expression, Pair, Role, Rule } from './model/attributes.ts';
 export { dateUnits, valueLengthMax } from './model/attributes.ts';
 export { parseBoolean } from './model/boolean.ts';

@@ -1,6 +1,7 @@
 /** Narrows a configuration to what a change touches, so that checks cost time in proportion to the change. */
 import type { Configuration } from '../model/configuration.ts';
-import { isEqual, type Json } from './change.ts';
+import { isEqual } from './change.ts';
+import type { Json } from './edit.ts';
 
 /**
  * The top-level elements of `after` that are not in `before` with the same content. A part of `after` that does not have the

@@ -2,7 +2,7 @@
 import { createHash, hash } from 'node:crypto';
 import { byCodeUnit } from '@systole/kernel';
 import type { Cib } from '../model/cib.ts';
-import type { Json } from './change.ts';
+import type { Json } from './edit.ts';
 
 /**
  * The first 16 hexadecimal digits of the SHA-256 of the version, configuration and status. Independent of field order.

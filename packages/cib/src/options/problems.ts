@@ -1,5 +1,5 @@
 /** Lists every option value of a configuration that is invalid, misspelt or without effect. */
-import { maskValue } from '../secrets/values.ts';
+import { maskValue } from '../secret-values/values.ts';
 import { type Diagnostic, nearest } from '@systole/kernel';
 import type { AttributeSet } from '../model/attributes.ts';
 import type { Configuration } from '../model/configuration.ts';

@@ -1,8 +1,8 @@
 /** Masks the secrets in one of our own command lines, for the history. An argument's position says what kind of value it is. */
-import { hidden } from './secret.ts';
+import { hidden } from '../secret-values/secret.ts';
 import { maskRecipient } from './structure.ts';
-import { isSecretName, maskValue, maskVariable } from './values.ts';
-import { mapWords, quotedWord } from './words.ts';
+import { isSecretName, maskValue, maskVariable } from '../secret-values/values.ts';
+import { mapWords, quotedWord } from '../secret-values/words.ts';
 
 export function maskArguments(words: readonly string[]): readonly string[] {
   const xml = words.findIndex((word) => /^\s*<\w/.test(word));

@@ -1,8 +1,8 @@
 /** A secret is either kept or replaced. A mask, complete or damaged, never becomes its value. */
-import { hidden, reveal, type Secret } from './secret.ts';
+import { hidden, reveal, type Secret } from '../secret-values/secret.ts';
 import { secretsIn } from './structure.ts';
-import { isEnvironmentName, maskValue } from './values.ts';
-import { writtenWords } from './words.ts';
+import { isEnvironmentName, maskValue } from '../secret-values/values.ts';
+import { writtenWords } from '../secret-values/words.ts';
 
 /** Whether a secret is the mask, or what an edit has left of it. */
 export const isMask = (secret: Secret): boolean => /^\*+$|\*{5}/.test(reveal(secret));

@@ -4,8 +4,8 @@ import type { Cib } from '../model/cib.ts';
 import { resourceIdOf } from '../model/instance-name.ts';
 import type { Primitive } from '../model/resources.ts';
 import type { NodeState } from '../model/status.ts';
-import { hidden, type Mask, Secret } from './secret.ts';
-import { maskValue } from './values.ts';
+import { hidden, type Mask, Secret } from '../secret-values/secret.ts';
+import { maskValue } from '../secret-values/values.ts';
 
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null;

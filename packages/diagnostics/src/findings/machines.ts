@@ -99,7 +99,7 @@ const nameFinding = ({ name, dnsProblem }: NodeRow): readonly StatusFinding[] =>
         },
       ];
 
-export const outdatedDaemon = (
+const outdatedDaemon = (
   node: string,
   { running, installed }: NonNullable<NodeRow['pendingRestart']>,
 ): StatusFinding => ({

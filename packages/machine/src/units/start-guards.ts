@@ -46,9 +46,13 @@ export const lockChanges = (
  * Synchronous, so that the locks always follow the current CIB. They are in memory. `triggersOf` gives the units that trigger one:
  * the driver marks only those as started, and a timer may fire before its start has been reported.
  */
-export function updateLocks(guarded: ReadonlyMap<string, Presence>, triggersOf: (unit: string) => readonly string[]): void {
+export function updateLocks(
+  guarded: ReadonlyMap<string, Presence>,
+  triggersOf: (unit: string) => readonly string[],
+): void {
   if (!canGuard()) return;
-  const isStarted = (unit: string): boolean => [unit, ...triggersOf(unit)].some((one) => existsSync(`/run/systemd/system/${one}.d/50-systole.conf`));
+  const isStarted = (unit: string): boolean =>
+    [unit, ...triggersOf(unit)].some((one) => existsSync(`/run/systemd/system/${one}.d/50-systole.conf`));
   const { lock, unlock } = lockChanges(guarded, readdirSync(guardDirectory), isStarted);
   for (const unit of unlock) rmSync(join(guardDirectory, unit), { force: true });
   for (const unit of lock) writeFileSync(join(guardDirectory, unit), '');

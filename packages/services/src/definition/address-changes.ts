@@ -37,7 +37,7 @@ export function addressChanges(before: Configuration, after: Configuration): rea
 }
 
 /** Whether the cluster would restart the resource with its new address. */
-export const isInUse = ({ id }: AddressChange, rows: readonly ResourceRow[]): boolean =>
+const isInUse = ({ id }: AddressChange, rows: readonly ResourceRow[]): boolean =>
   rows.some((row) => resourceIdOf(row.id) === id && row.managed && row.nodes.length > 0);
 
 export interface AddressVerdict {

@@ -1,12 +1,12 @@
 /**
  * Masks the secrets that another program repeats in its output. Such text has no structure, so it is searched. Our own output is
- * rendered from masked data instead (`structure.ts`); `test/tidy/secrets.test.ts` lists the callers.
+ * rendered from masked data instead (`secrets/structure.ts`); `test/tidy/secrets.test.ts` lists the callers.
  */
-import type { Cib } from '../model/cib.ts';
-import { escapeXml } from '../xml/writer.ts';
-import { hidden, type Mask, reveal, Secret } from './secret.ts';
-import { maskCib, maskSecrets } from './structure.ts';
-import { isSecretName, maskValue, secretNamePattern as secretName } from './values.ts';
+import type { Cib } from './model/cib.ts';
+import { escapeXml } from './xml/writer.ts';
+import { hidden, type Mask, reveal, Secret } from './secret-values/secret.ts';
+import { maskCib, maskSecrets } from './secrets/structure.ts';
+import { isSecretName, maskValue, secretNamePattern as secretName } from './secret-values/values.ts';
 
 /** Values that explain a failure, and cannot be secrets: short words, numbers, addresses, paths, and common settings. */
 const harmlessValue =

@@ -1,8 +1,8 @@
 /** Masks the values of edits and conflicts. Their path in the CIB says what they are. */
 import { defined } from '@systole/kernel';
-import type { Edit, Json, Path } from '../changes/change.ts';
-import { maskRecipient, maskSecrets } from './structure.ts';
-import { maskValue } from './values.ts';
+import type { Edit, Json, Path } from './edit.ts';
+import { maskRecipient, maskSecrets } from '../secrets/structure.ts';
+import { maskValue } from '../secret-values/values.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
