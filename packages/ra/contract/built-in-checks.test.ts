@@ -116,7 +116,9 @@ test.for([
 });
 
 const settings = (row: string): string => `echo 'settings|${row}'`;
-const rejection = 'echo FATAL: pg_hba.conf rejects connection; exit 2';
+/** The server's message is translated, and the login program prints this code. */
+const refused = (code: string): string => `case $* in *-login.ts*) echo ${code};; *) echo FATAL: nein; exit 2;; esac`;
+const rejection = refused('28000');
 const refusal = 'echo Connection refused; exit 2';
 const onlyAt = (options: string): string => `case $* in *'${options}'*) ;; *) ${refusal};; esac`;
 
@@ -129,11 +131,15 @@ test.for([
   ['a rule that rejects local logins', rejection, '', 0, 0],
   ['a password request over TCP', settings('5432|*|f'), 'echo fe_sendauth: no password supplied; exit 2', 0, 0],
   ['a rule that rejects all TCP clients', settings('5432|*|t'), rejection, 0, checkExitCode.failed],
-  ['a failing query', 'echo FATAL: could not open file; exit 2', '', 0, checkExitCode.failed],
-  ['no free connection', 'echo FATAL: sorry, too many clients already; exit 2', '', 0, checkExitCode.degraded],
+  ['a failing query', refused('58P01'), '', 0, checkExitCode.failed],
+  ['no free connection', refused('53300'), '', 0, checkExitCode.degraded],
+  ['a password that has changed', refused('password'), '', 0, 0],
+  ['no database postgres', refused('3D000'), '', 0, 0],
+  ['a query that keeps failing', refused('accepted'), '', 0, checkExitCode.failed],
+  ['no response', refused('28000'), '', 2, checkExitCode.failed],
   ['crash recovery', 'echo FATAL: starting up; exit 2', '', 1, checkExitCode.degraded],
 ] as const)('PostgreSQL with %s', slow, async ([, local, tcp, readiness, code]) => {
-  const runuser = `case $* in *--host=*) ${tcp};; *) ${local};; esac`;
+  const runuser = `case $* in *--host=* | *' 127.0.0.1 '*) ${tcp};; *) ${local};; esac`;
   expect((await check('check-postgresql', { runuser, pg_isready: `exit ${readiness}` })).code).toBe(code);
 });
 
@@ -151,6 +157,45 @@ test.for([
   ['a password for root', 'echo ERROR 1045; exit 1', 0],
 ] as const)('MariaDB with %s', slow, async ([, mariadb, code]) => {
   expect((await check('check-mariadb', { mariadb })).code).toBe(code);
+});
+
+/** `/srv` is mounted by the cluster, `/var/log` and `/mnt` at boot. */
+const findmnt = `for path; do :; done
+[ $1 != --fstab ] || case $path in /var/log | /mnt) exit 0;; *) exit 1;; esac
+case $path in /srv*) echo xfs /srv;; /var/log*) echo ext4 /var/log;; /mnt*) echo nfs4 /mnt;; *) echo ext4 /;; esac`;
+
+test.for([
+  ['/srv/db', '/var/log', '/var/log'],
+  ['/srv/db', '/usr', '/usr'],
+  ['/srv/db', '/srv/log', undefined],
+  ['/srv/db', '/mnt/log', undefined],
+  ['/var/lib/db', '/var/log', undefined],
+] as const)('a database in %s with a log in %s has the local files %s', slow, async ([data, log, local]) => {
+  const programs = {
+    findmnt,
+    mariadb: `echo port=1 limit=9 Threads_connected 1; echo 'path=${data};'; echo 'path=${log}; path=${log}; path=./; NULL'`,
+    runuser: `${settings('5432|10.0.0.1|f')}; echo 'path|${data}'; echo 'path|${log}'`,
+  };
+  for (const target of ['check-mariadb', 'check-postgresql'])
+    expect(await check(target, programs)).toMatchObject(
+      local === undefined
+        ? { code: 0 }
+        : { code: checkExitCode.degraded, stderr: expect.stringContaining(`: ${local};`) },
+    );
+});
+
+test.for([
+  ['E', 'SFATAL\0C53300\0Mtut mir leid\0\0', '53300'],
+  ['R', '\0\0\0\nSCRAM-SHA-256\0\0', 'password'],
+  ['Z', 'I', 'accepted'],
+  ['N', 'C01000\0\0', 'closed'],
+] as const)("PostgreSQL's message %s %j means %s", async ([type, body, result]) => {
+  const header = Buffer.from(`${type}\0\0\0${String.fromCodePoint(body.length + 4)}`);
+  const server = createServer((socket) => socket.once('data', () => socket.end(`${header.toString()}${body}`)));
+  await once(server.listen(join(work, '.s.PGSQL.7')), 'listening');
+  onTestFinished(() => void server.close());
+  const program = join(import.meta.dirname, '../checks/postgresql-login.ts');
+  expect((await tryRun([process.execPath, program, work, '7'])).stdout).toBe(`${result}\n`);
 });
 
 /** Replies to every request with this status, or never. */

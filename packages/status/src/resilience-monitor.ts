@@ -33,6 +33,7 @@ import { missingSoftware } from './resilience/missing-software.ts';
 import type { Arrival } from './resilience/moves.ts';
 import { withQuorumSettings } from './resilience/planned-settings.ts';
 import { readinessIn } from './resilience/readiness.ts';
+import { localFilesIn, withLocalFiles } from './resilience/local-files.ts';
 import { risksOf, suggestionFor } from './resilience/risks.ts';
 import { summarizeLosses, unknownResilience, withDifferingFiles, withFastFailovers } from './resilience/summary.ts';
 import { publishedProblems, standbyProblems } from './standby/published-problems.ts';
@@ -73,7 +74,7 @@ const isSmall = ({ cib, report }: LossFacts): boolean =>
   smallClusterMax;
 
 const summarize = (losses: readonly Loss[], facts: LossFacts): Resilience =>
-  summarizeLosses(withLocalData(losses, facts), risksOf(facts));
+  summarizeLosses(withLocalFiles(withLocalData(losses, facts), facts), risksOf(facts));
 
 /** A lag changes at every monitor, and affects no prediction. */
 const withoutLag = (key: string, value: unknown): unknown =>
@@ -157,6 +158,7 @@ export class ResilienceMonitor {
         [...facts.readiness],
         publishedProblems(node.cib),
         promotionRisks(node.cib),
+        localFilesIn(facts),
         reachabilityIn(node.cib).filter(({ state }) => state === 'unreachable'),
       ],
       withoutLag,
