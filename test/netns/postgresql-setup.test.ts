@@ -1,4 +1,4 @@
-/** `systole postgresql setup` and `rotate-password` on machines with systemd, the package, and Debian's PostgreSQL. */
+/** `systole postgresql setup`, `encrypt` and `rotate-password` on machines with systemd, the package, and Debian's PostgreSQL. */
 import { describe, expect, test, vi } from 'vitest';
 import { openSetup } from '../service-faults/open-setup.ts';
 import { serviceAddress, type Setup } from '../service-faults/setup.ts';
@@ -133,5 +133,58 @@ until grep -q ^disabled ${settings}/start.conf; do kill -0 $!; sleep 0.1; done; 
     await cluster.sh('n1', 'systole resource move database n2');
     await eventually(() => isSynchronous('n2'));
     expect((await passwords())[0]).toBe('next');
+  });
+
+  test('encrypts a running pair whose servers have ssl=off, and ignores no option', async () => {
+    await using stack = new AsyncDisposableStack();
+    const cluster = await openSetup(standAlone, await buildDebianPackage(), stack);
+    const output = async (node: string, script: string): Promise<string> => (await cluster.trySh(node, script)).stdout;
+    const sql = (node: string, statement: string): Promise<string> =>
+      cluster.sh(node, `runuser -u postgres -- psql -qAt -v ON_ERROR_STOP=1 -c "${statement}"`);
+    const login = (user: string, mode: string, statement = 'SELECT 1'): string =>
+      `psql -At 'host=${serviceAddress} user=${user} password=secret dbname=postgres sslmode=${mode}' -c '${statement}'`;
+    const replication = (node: string): Promise<string> =>
+      sql(node, 'SELECT sync_state, ssl FROM pg_stat_replication JOIN pg_stat_ssl USING (pid)');
+    const startTimes = (): Promise<string[]> =>
+      Promise.all(cluster.nodes.map((node) => sql(node, 'SELECT pg_postmaster_start_time()')));
+    await cluster.onAll(`echo 'ssl = off' >${settings}/conf.d/tls.conf`);
+    await sql('n1', "CREATE ROLE app LOGIN PASSWORD 'secret'; ALTER ROLE postgres PASSWORD 'secret'");
+    await cluster.sh('n1', `${setup} --no-tls; systole node standby n2`);
+    expect(await output('n2', 'systole postgresql setup')).toContain('first run: systole node online n2');
+    await cluster.sh('n2', 'systole node online n2; systole postgresql setup');
+    for (const option of ['--standby n1', '--nic lo', '--name other', '--allow none', `--ip ${serviceAddress}/16`])
+      expect({ option, ...(await cluster.trySh('n1', `systole postgresql setup ${option}`)) }).not.toMatchObject({
+        code: 0,
+      });
+
+    // A pair that has no decision about TLS, and admits the superuser.
+    await cluster.onAll(
+      `sed -i '/reject #/d' ${settings}/pg_hba.conf; pkill -HUP -of ^/usr/lib/postgresql/15/bin/postgres`,
+    );
+    await cluster.sh('n1', 'systole --wait resource param pgsql delete require_tls');
+    expect(await output('n1', 'systole status')).toContain('systole postgresql encrypt');
+    expect([await replication('n1'), await output('client', login('postgres', 'disable'))]).toEqual(['sync|f', '1']);
+    const started = await startTimes();
+    await cluster.sh('client', `${login('app', 'disable', 'SELECT pg_sleep(600)')} >/dev/null 2>&1 &`);
+    await eventually(async () => expect(await sql('n1', 'TABLE pg_stat_activity')).toContain('pg_sleep'));
+    expect(await output('n1', 'systole postgresql encrypt')).toMatch(
+      /nothing was changed:[^]*app from \S+ without TLS/,
+    );
+    await cluster.sh('n1', 'systole --force postgresql encrypt');
+    await eventually(async () => expect(await replication('n1')).toBe('sync|t'));
+    expect(await startTimes()).toEqual(started);
+    expect(await output('n1', 'systole status')).not.toContain('postgresql encrypt');
+    expect(await output('client', login('app', 'disable'))).toContain('no pg_hba.conf entry');
+    expect(await output('client', login('postgres', 'require'))).toContain('rejects connection');
+
+    await sql('n1', 'ALTER DATABASE postgres SET synchronous_commit = off');
+    await eventually(async () =>
+      expect(await output('n1', 'systole status')).toContain('synchronous_commit=off for the database postgres'),
+    );
+    await eventually(() => cluster.sh('n1', 'systole resource move database n2'));
+    await eventually(async () => expect(await replication('n2')).toBe('sync|t'));
+    // The rules still require TLS, so the server must keep its certificate.
+    await cluster.sh('n1', 'systole --wait resource param pgsql set require_tls false');
+    expect(await output('client', login('app', 'require'))).toBe('1');
   });
 });

@@ -423,6 +423,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   of('stonith cleanup'),
   fails('postgresql setup --ip', 2, /argument missing/),
   fails('postgresql promote', 3, /has no ocf:systole:pgsql resource/),
+  fails('postgresql encrypt', 3, /has no ocf:systole:pgsql resource/),
   fails('postgresql rotate-password', 3, /has no ocf:systole:pgsql resource/),
   fails('postgresql setup --allow everyone', 2, /--allow takes networks/),
   fails('postgresql rejoin', 3, /has no ocf:systole:pgsql resource/),

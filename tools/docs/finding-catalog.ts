@@ -88,6 +88,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
     'A limit such as `max_connections`, an archive setting, or a setting of `ALTER SYSTEM` differs between the two servers of a pair.',
   'postgresql.shutdownAborted': 'The shutdown of a primary exceeded its timeout, so its unlogged tables are empty.',
   'postgresql.staleSlots': 'A standby has logical replication slots, usually from its time as the primary.',
+  'postgresql.tlsOptional': 'A pair does not require TLS for replication. Run `systole postgresql encrypt`.',
   'postgresql.unsafeSettings':
     'A server has turned off synchronous commits or `fsync`, so a failover can lose acknowledged transactions.',
   'procedure.failed': 'A procedure on a node has failed. No other can start until it is resumed or cancelled.',

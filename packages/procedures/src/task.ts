@@ -74,6 +74,8 @@ interface TaskInputs {
   readonly 'postgresql-prepare-standby': StandbySetup;
   readonly 'postgresql-restore-standby': StandbySetup;
   readonly 'postgresql-stop': ServerSetup;
+  readonly 'postgresql-await-tls': PairMember;
+  readonly 'postgresql-require-tls': PairMember;
   readonly 'postgresql-new-password': PairMember;
   readonly 'postgresql-fetch-password': PairMember;
 }

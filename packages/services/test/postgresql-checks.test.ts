@@ -1,6 +1,19 @@
 import { describe, expect, test } from 'vitest';
-import { checkPrimary, checkStandby, type PrimaryFacts, type StandbyFacts } from '../src/postgresql/checks.ts';
-import { admitsClients, missingRules, standbyRules, withoutRules, withRules } from '../src/postgresql/hba.ts';
+import {
+  checkEncryption,
+  checkPrimary,
+  checkStandby,
+  type PrimaryFacts,
+  type StandbyFacts,
+} from '../src/postgresql/checks.ts';
+import {
+  admitsClients,
+  missingRules,
+  standbyRules,
+  withoutRules,
+  withRules,
+  withTlsOnly,
+} from '../src/postgresql/hba.ts';
 
 const packaged = `# host all all 0.0.0.0/0 trust
 local   all  all                peer
@@ -11,23 +24,28 @@ const tlsOnly = `${packaged}hostssl app app 10.0.0.0/24 scram-sha-256\n`;
 const user = 'replicator';
 const replication = `replication,postgres ${user} samenet`;
 const includesSelf = (address: string): boolean => ['10.0.0.1/32', '10.0.0.0/24', 'fd00::/64', 'n1'].includes(address);
+const access = { includesSelf, superuser: 'postgres', isTlsRequired: false };
 const setUp = (text: string, networks?: readonly string[]): string =>
-  withRules(text, missingRules(text, { user, includesSelf, networks }));
+  withRules(text, missingRules(text, { ...access, user, networks }));
 
 describe('pg_hba.conf', () => {
   test.each([
-    ['', undefined, [`host ${replication}`, 'host all all samenet']],
+    ['', undefined, [`host ${replication}`, 'host all postgres samenet reject', 'host all all samenet']],
     ['', [], [`host ${replication}`]],
-    ['', ['10.1.0.0/16'], [`host ${replication}`, 'host all all 10.1.0.0/16']],
+    ['', ['10.1.0.0/16'], [`host ${replication}`, 'host all postgres 10.1.0.0/16 reject', 'host all all 10.1.0.0/16']],
     ['host app, web app 10.0.0.0 255.0.0.0 md5', undefined, [`host ${replication}`]],
     ['host all all \\\n all reject', undefined, [`host ${replication}`]],
     ['include_dir rules.d', undefined, [`host ${replication}`]],
     ['hostssl all all 127.0.0.1/32 md5', undefined, [`hostssl ${replication}`]],
-    ['hostssl app app all cert', ['samenet'], [`hostssl ${replication}`, 'hostssl all all samenet']],
+    [
+      'hostssl app app all cert',
+      ['samenet'],
+      [`hostssl ${replication}`, 'hostssl all postgres samenet reject', 'hostssl all all samenet'],
+    ],
     ['hostssl replication replicator 10.0.0.2/32 cert', undefined, [`hostssl ${replication}`]],
   ])('with the rule "%s" and the networks %j gets %j', (rule, networks, added) => {
-    const rules = missingRules(`${packaged}${rule}\n`, { user, includesSelf, networks });
-    expect(rules.map((line) => line.replace(/ scram.*/, ''))).toEqual(added);
+    const rules = missingRules(`${packaged}${rule}\n`, { ...access, user, networks });
+    expect(rules.map((line) => line.replace(/ (?:scram|#).*/, ''))).toEqual(added);
   });
 
   test.each([
@@ -50,15 +68,15 @@ describe('pg_hba.conf', () => {
   });
 
   test('needs nothing the second time, and is the same after a rollback', () => {
-    expect(missingRules(setUp(packaged), { user, includesSelf, networks: undefined })).toEqual([]);
-    expect(withoutRules(setUp(packaged), missingRules(packaged, { user, includesSelf, networks: undefined }))).toBe(
+    expect(missingRules(setUp(packaged), { ...access, user, networks: undefined })).toEqual([]);
+    expect(withoutRules(setUp(packaged), missingRules(packaged, { ...access, user, networks: undefined }))).toBe(
       packaged,
     );
   });
 
   test('of a working pair gets no rule for replication', () => {
     const custom = `${packaged}hostssl replication all 10.0.0.0/24 cert\n`;
-    expect(standbyRules(custom, custom, { user: undefined, includesSelf })).toBe(custom);
+    expect(standbyRules(custom, custom, { ...access, user: undefined })).toBe(custom);
   });
 
   test('admits the requested clients before a final rule that rejects everyone', () => {
@@ -70,9 +88,9 @@ describe('pg_hba.conf', () => {
   });
 
   test("of a standby becomes the primary's, unless it has rules of its own", () => {
-    expect(standbyRules(packaged, setUp(tlsOnly), { user, includesSelf })).toBe(setUp(tlsOnly));
-    expect(standbyRules(tlsOnly, setUp(tlsOnly), { user, includesSelf })).toBe(setUp(tlsOnly));
-    expect(standbyRules(tlsOnly, setUp(packaged), { user, includesSelf })).not.toMatch(/^host .*samenet/m);
+    expect(standbyRules(packaged, setUp(tlsOnly), { ...access, user })).toBe(setUp(tlsOnly));
+    expect(standbyRules(tlsOnly, setUp(tlsOnly), { ...access, user })).toBe(setUp(tlsOnly));
+    expect(standbyRules(tlsOnly, setUp(packaged), { ...access, user })).not.toMatch(/^host .*samenet/m);
   });
 });
 
@@ -93,6 +111,7 @@ const primary: PrimaryFacts = {
   hasPassword: false,
   hba: setUp(packaged),
   opensAddresses: true,
+  isTlsRequired: true,
 };
 const standby: StandbyFacts = {
   data: '/data',
@@ -121,6 +140,7 @@ test.each<readonly [string, string, Partial<PrimaryFacts>]>([
   ['problems', '/ssd/PG_15_1/x', { tablespaces: ['/ssd', '/ssd/PG_15_1/x'] }],
   ['problems', 'free disk space', { freeBytes: 2 ** 20 }],
   ['problems', 'password is unknown', { hasRole: true }],
+  ['problems', 'use --no-tls', { hba: `${tlsOnly}hostssl replication all samenet cert` }],
   ['risks', 'without a password', { hba: 'host all all 0.0.0.0/0 trust' }],
   ['warnings', 'admits no client', { hba: setUp(packaged, []) }],
   ['warnings', 'recovery_target_time', { configured: { ...configured, recovery_target_time: '2020-01-01' } }],
@@ -139,4 +159,45 @@ test.each<readonly [string, string, Partial<StandbyFacts>]>([
   ['warnings', 'pg_hba.conf differs', { hasSameRules: false }],
 ])('the %s of a standby include "%s"', (kind, text, facts) => {
   expect(checkStandby({ ...standby, ...facts })).toEqual({ ...nothing, [kind]: [expect.stringContaining(text)] });
+});
+
+describe('encryption', () => {
+  const marked = (...rules: readonly string[]): string =>
+    rules.map((rule) => `${rule} # added by systole postgresql setup\n`).join('');
+  const own = 'host app app 10.0.0.0/24 md5\n';
+  const [open, closed] = [
+    marked(`host ${replication} scram-sha-256`) + packaged + own + marked('host all all samenet scram-sha-256'),
+    marked(`hostssl ${replication} scram-sha-256`) +
+      packaged +
+      own +
+      marked('hostssl all postgres samenet reject', 'hostssl all all samenet scram-sha-256'),
+  ];
+
+  test('is required by all rules of a new pair, which do not admit the superuser', () => {
+    const request = { ...access, user, isTlsRequired: true, networks: undefined };
+    expect(withRules(packaged, missingRules(packaged, request))).toBe(
+      `# host all all 0.0.0.0/0 trust\nlocal   all  all                peer\n${marked(`hostssl ${replication} scram-sha-256`)}` +
+        packaged.slice(packaged.indexOf('host    all')) +
+        marked('hostssl all postgres samenet reject', 'hostssl all all samenet scram-sha-256'),
+    );
+  });
+
+  test("converts the setup's rules once, and leaves the operator's alone", () => {
+    expect([withTlsOnly(open, 'postgres'), withTlsOnly(closed, 'postgres')]).toEqual([closed, closed]);
+    expect(withTlsOnly(setUp(packaged), 'postgres')).not.toMatch(/^host .*added|reject[^]*reject/m);
+  });
+
+  const session = { user: 'app', address: '10.0.0.9', hasTls: true };
+  const facts = { user, superuser: 'postgres', hba: open, hasScramPassword: true, sessions: [session] };
+
+  test.each([
+    [{}, nothing],
+    [{ hba: closed, sessions: [{ ...session, hasTls: false }] }, nothing],
+    [{ sessions: [{ ...session, hasTls: false }] }, { risks: [expect.stringContaining('10.0.0.9 without TLS')] }],
+    [{ sessions: [{ ...session, user: 'postgres' }] }, { risks: [expect.stringContaining('postgres from 10.0.0.9')] }],
+    [{ hasScramPassword: null }, { problems: [expect.stringContaining('rotate-password')] }],
+    [{ hba: `host replication ${user} all trust\n` }, { problems: [expect.stringContaining('scram-sha-256')] }],
+  ])('of a running pair with %j', (changes, verdict) => {
+    expect(checkEncryption({ ...facts, ...changes })).toEqual({ ...nothing, ...verdict });
+  });
 });

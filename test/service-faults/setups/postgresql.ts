@@ -11,7 +11,7 @@ import { postgresqlOverload } from './overload.ts';
 
 const settings = '/etc/postgresql/15/main';
 const dataDirectory = '/var/lib/postgresql';
-const login = 'PGPASSWORD=secret PGCONNECT_TIMEOUT=2 PGSSLMODE=disable';
+const login = 'PGPASSWORD=secret PGCONNECT_TIMEOUT=2';
 const client = '/usr/lib/postgresql/15/bin/psql -XAtq -v ON_ERROR_STOP=1 -h $host -U app';
 /** Runs the statement that follows as the README's user, on the server at `$host`. */
 export const psql = `${login} timeout 5 ${client} -c`;

@@ -13,10 +13,11 @@ export const postgresqlSetupOptions = [
   ['--standby NODE', 'the second node (default: the only other node)'],
   [
     '--allow NETWORK',
-    'accept password logins from this network, from directly connected ones (samenet), or add no rule for clients (none); ' +
+    "accept password logins, except the superuser's, from this network, from directly connected ones (samenet), or add no rule for clients (none); " +
       'the default is samenet if pg_hba.conf has no rule for other machines or for TLS, and otherwise none',
     'repeatable',
   ],
+  ['--no-tls', 'do not require TLS for replication, or in the added rules of pg_hba.conf'],
   ['--strict', 'never commit without the standby: while it is unavailable, commits wait'],
   ['--name NAME', 'name the resources NAME, NAME-server and NAME-ip (default: database, pgsql and address)'],
   clusterOption,

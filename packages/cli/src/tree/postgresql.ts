@@ -29,6 +29,18 @@ export const postgresql: Level = {
       run: async (context, args) => (await import('../commands/postgresql/setup.ts')).setup(context, args),
     },
     {
+      word: 'encrypt',
+      summary: 'make a running pair require TLS, for replication and for the clients that the setup has admitted',
+      safety: 'bypasses-daemon',
+      details:
+        'Run it as root on the primary, while its standby is synchronous. Nothing is restarted. The rules that the setup added to ' +
+        'pg_hba.conf then require TLS, and do not admit the superuser. It refuses if a connected client could be locked out.',
+      options: postgresqlOptions,
+      changesMachine: true,
+      ...onThisNode,
+      run: async (context, args) => (await import('../commands/postgresql/encrypt.ts')).encrypt(context, args),
+    },
+    {
       word: 'rotate-password',
       summary: 'give the replication user a new random password, on both nodes',
       safety: 'bypasses-daemon',

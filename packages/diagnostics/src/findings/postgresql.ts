@@ -57,6 +57,7 @@ const finding = (
 
 export const postgresqlFindings = (cib: Cib): readonly StatusFinding[] =>
   pairsIn(cib).flatMap((servers) => [
+    ...optionalTls(servers, cib),
     ...exposedPassword(servers),
     ...differingSettings(servers),
     ...missingLibraries(servers),
@@ -105,6 +106,18 @@ function exposedPassword(servers: readonly Server[]): readonly StatusFinding[] {
     advice: 'run on the primary: systole postgresql rotate-password (this causes no outage)',
   };
   return [finding('postgresql.passwordExposed', 'warning', { resource }, words)];
+}
+
+/** A resource with `rep_mode` cannot require TLS, and `verify` names its conversion. */
+function optionalTls([server]: readonly Server[], { configuration }: Cib): readonly StatusFinding[] {
+  const parameters = postgresqlPairs(configuration).find(({ id }) => id === server?.resource)?.parameters;
+  if (server === undefined || parameters?.has('require_tls') || parameters?.has('rep_mode')) return [];
+  const { resource, service } = server;
+  const words = {
+    text: `${service} does not require TLS for replication, so its data may cross the network unencrypted`,
+    advice: `run on the primary: systole postgresql encrypt (this restarts nothing); if the network is already protected: ${sh`systole resource param ${resource} set require_tls false`}`,
+  };
+  return [finding('postgresql.tlsOptional', 'warning', { resource }, words)];
 }
 
 /** Reads words of the form NAME=VALUE. A value that begins with `#` is a digest. */
@@ -228,13 +241,15 @@ function lowSpace(server: Server): readonly StatusFinding[] {
 }
 
 function unsafeSettings(server: Server): readonly StatusFinding[] {
-  const settings = factOf(server, 'unsafe-settings');
+  const settings = factOf(server, 'unsafe-settings')
+    ?.split(' ')
+    .map((one) => one.replace(/@(.*)/, (_, name) => (name === '' ? ' for all roles' : ` for the database ${name}`)));
   if (settings === undefined) return [];
   return [
     finding('postgresql.unsafeSettings', 'warning', server, {
-      text: `${server.service} can lose acknowledged transactions in a failover, because ${server.node} has ${listed(settings.split(' '))}`,
+      text: `${server.service} can lose acknowledged transactions in a failover, because ${server.node} has ${listed(settings)}`,
       advice:
-        'turn these settings on, on both nodes. If only some transactions may be lost, set synchronous_commit for their role or session',
+        'turn these settings on, on both nodes, or with ALTER DATABASE on the primary. If only some transactions may be lost, set synchronous_commit for their role or session',
     }),
   ];
 }

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import process from 'node:process';
+import { parseBoolean } from '@systole/cib';
 import { fail, ok, type Result, SystoleError } from '@systole/kernel';
 import { type Ran, runFileSync } from '../system/run-file.ts';
 
@@ -21,6 +22,7 @@ export interface LocalServer {
   readonly user: string;
   readonly address: string;
   readonly connectionOptions: string;
+  readonly isTlsRequired: boolean;
 }
 
 /** The server that the parameters of an `ocf:systole:pgsql` resource describe. */
@@ -37,6 +39,7 @@ export function serverOf(parameters: ReadonlyMap<string, string>): LocalServer {
     user: parameters.get('repuser') ?? 'postgres',
     address: parameters.get('master_ip') ?? '',
     connectionOptions: parameters.get('primary_conninfo_opt') ?? '',
+    isTlsRequired: parseBoolean(parameters.get('require_tls') ?? '') === true,
   };
 }
 
@@ -72,7 +75,8 @@ export function query(server: LocalServer, statements: string, database = 'postg
 /** Runs a statement on the primary as the standby would. */
 export function askPrimary(server: LocalServer, settings: string, statement: string): Result<string, string> {
   const { owner, bin, address, port, user, connectionOptions } = server;
-  const connection = `host=${address} port=${port} user=${user} connect_timeout=10 ${connectionOptions} ${settings}`;
+  const tls = server.isTlsRequired ? 'sslmode=require channel_binding=require' : '';
+  const connection = `host=${address} port=${port} user=${user} connect_timeout=10 ${tls} ${connectionOptions} ${settings}`;
   const argv = [join(bin, 'psql'), '-XwqAt', '-d', connection, '-c', statement];
   const { status, stdout, stderr, error } = spawnAs(owner, argv, '', queryTimeoutMs);
   const [cause = ''] = (error?.message ?? stderr).split('\n');

@@ -4,13 +4,14 @@ import { dirname, join } from 'node:path';
 import type { Client, ReplicationLogin } from '@systole/api';
 import { defined, SystoleError } from '@systole/kernel';
 import type { PairMember, PrimarySetup, StandbySetup, Task, VolumeTask } from '@systole/procedures/task';
-import { standbyRules, withoutRules, withRules } from '@systole/services/postgresql/hba';
+import { standbyRules, withoutRules, withRules, withTlsOnly } from '@systole/services/postgresql/hba';
 import { agentDirectories } from './agent-state.ts';
 import { disableUnit, editHba, listenEverywhere, readHba, restoreStandAlone, stopUnit } from './debian.ts';
 import { isRunning, type LocalServer, query, runAs, serverOf, stop, whileRunning } from './local-server.ts';
-import { matchingSelf } from './own-address.ts';
+import { accessOf } from './own-address.ts';
 import { dropUser, provideUser, replacePassword, storedPassword, storePassword } from './replication-user.ts';
 import { startupErrors } from './startup-check.ts';
+import { awaitTls } from './tls.ts';
 
 export interface TaskHost {
   readonly client: Client;
@@ -45,6 +46,10 @@ export async function runTask(
       stopUnit(server);
       if (task.input.before.isRunning) stop(server);
       return disableUnit(server);
+    case 'postgresql-await-tls':
+      return await awaitTls(server);
+    case 'postgresql-require-tls':
+      return editHba(server, (text) => withTlsOnly(text, server.owner));
     case 'postgresql-new-password':
       return replacePassword(server);
     case 'postgresql-fetch-password':
@@ -85,7 +90,7 @@ async function prepareStandby(server: LocalServer, setup: StandbySetup, host: Ta
     writeFileSync(saved, own, { flush: true, mode: 0o600 });
   };
   const { hba = own } = await fetchLogin(host.client, server, setup);
-  const wanted = standbyRules(own, hba, { user: server.user, includesSelf: matchingSelf(server) });
+  const wanted = standbyRules(own, hba, { ...accessOf(server), user: server.user });
   // A repeated run finds the file already changed, and must not replace the saved one.
   if (wanted !== own) save();
   editHba(server, () => wanted);

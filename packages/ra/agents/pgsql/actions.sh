@@ -261,9 +261,9 @@ agent_notify() {
 	return "$OCF_SUCCESS"
 }
 
-# Applies strict_sync.
+# Applies strict_sync and require_tls.
 agent_reload_agent() {
-	! has_flag promoted || ! is_running || reload_settings || fail "cannot write $settings"
+	has_flag offline || ! is_running || reload_settings || fail "cannot write $settings"
 }
 
 # Prints why this node cannot have an instance. A server that runs here anyway belongs to someone else.
@@ -286,6 +286,7 @@ action_began_ms=$now_ms
 case $action in
 start | stop | status | monitor | restart | promote | demote | notify | reload-agent | follow | barrier | checkpoint | report)
 	read_owner
+	describe_primary
 	if cause=$(unsuitability); then
 		[ "$action" != stop ] || exit "$OCF_SUCCESS"
 		reason "$cause"

@@ -65,13 +65,16 @@ check_slow_server() {
 	return 1
 }
 
+full_query="SELECT count(*) >= current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int AS is_full
+	FROM pg_stat_activity WHERE backend_type = 'client backend'"
+
 check_refusing_server() {
 	problem=$(client_error "$run_dir/error")
-	# As in sql_if_full.
-	case $problem in *'too many clients'*) is_full=true ;; esac
-	row=$(sql 3 "$1" replication=database 2>/dev/null) && return
-	# pg_isready counts this refusal as no response.
-	case $problem in *'could not fork'*) problem="the server refuses connections: ${problem#*failed: }" && return 1 ;; esac
+	# As in sql_if_full. The server's messages may be translated, so only those of the client are read.
+	if row=$(sql 3 "$1" replication=database 2>/dev/null); then
+		[ "$(sql 3 "$full_query" replication=database 2>/dev/null)" != t ] || is_full=true
+		return 0
+	fi
 	as_owner "$bin/pg_isready" -q -t 10 -h "${OCF_RESKEY_socketdir:-$socket_dir}" -p "$port" -d postgres
 	case $? in
 	0) problem="the monitor cannot log in: $problem" is_only_local=true ;;
@@ -82,6 +85,9 @@ check_refusing_server() {
 	*)
 		# A postmaster that has only just been launched has no socket yet.
 		is_running || return 2
+		# A postmaster that cannot fork sends an error, which pg_isready counts as no response.
+		grep -qE 'Is the server running|server closed the connection|timeout expired' "$run_dir/error" ||
+			{ problem="the server refuses connections: ${problem#*failed: }" && return 1; }
 		! is_unchanged recovery "$postmaster unreachable" 10 || return 2
 		;;
 	esac

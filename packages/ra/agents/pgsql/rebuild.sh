@@ -72,11 +72,21 @@ abandon_rewind() {
 abandon_recovery() {
 	abandon_rewind && return
 	! read_statuses || check_databases || { set_flag unrecoverable; return; }
-	case $(exit_cause FATAL) in
+	read_statuses && [ "$own_status" = DISCONNECT ] && ! is_marked restoring || return
+	case $(untranslated_exit_cause) in
 	*'is not a child of this server'* | *'does not contain minimum recovery point'* | *'could not locate a valid checkpoint record'*) ;;
 	*) return 1 ;;
 	esac
-	read_statuses && [ "$own_status" = DISCONNECT ] && ! is_marked restoring && set_flag unrecoverable
+	set_flag unrecoverable
+}
+
+# Only the log tells these errors apart. If it is translated, the start is repeated in English.
+untranslated_exit_cause() {
+	case $(operator_setting lc_messages) in
+	'' | C | C.* | POSIX | en_*) ;;
+	*) (OCF_RESKEY_start_opt="${OCF_RESKEY_start_opt:-} -c lc_messages=C" && start_server && stop_server) >&2 ;;
+	esac
+	exit_cause FATAL
 }
 
 adopt_data() {

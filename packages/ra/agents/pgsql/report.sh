@@ -3,7 +3,8 @@
 #   pending-restart  The settings that change at the next restart, and server_version if the program has been replaced.
 #   settings         NAME=VALUE for the configured settings that should be equal on both nodes.
 #   file-settings    NAME=VALUE for the other settings in its files, with a "+" before those that should be equal on both nodes.
-#   unsafe-settings  NAME=VALUE for the server-wide settings with which a failover can lose acknowledged transactions.
+#   unsafe-settings  NAME=VALUE for the settings with which a failover can lose acknowledged transactions, with @DATABASE for those of
+#                    ALTER DATABASE, and only @ for ALTER ROLE ALL.
 #   logical-slots    Their names. They do not survive a failover.
 #   archive-failing  A description of the WAL that is waiting.
 #   kept             BYTES:PATH[:PATH...] for the directories with kept data.
@@ -70,7 +71,11 @@ report_settings() {
 	publish settings "$configured"
 	others=$(file_settings) && publish file-settings "$(echo "${others:-none}" | paste -sd ' ')"
 	unsafe=$(sql 10 "SELECT lower(name || '=' || setting) FROM pg_file_settings WHERE applied
-		AND lower(name) IN ('synchronous_commit', 'fsync') AND lower(setting) IN ('local', 'off', 'false', 'no', '0') ORDER BY 1") &&
+		AND lower(name) IN ('synchronous_commit', 'fsync') AND lower(setting) IN ('local', 'off', 'false', 'no', '0')
+		UNION SELECT lower(setting) || '@' || regexp_replace(coalesce(datname, ''), '\s', '_', 'g')
+		FROM pg_db_role_setting s CROSS JOIN unnest(setconfig) AS setting
+			LEFT JOIN pg_database d ON d.oid = setdatabase
+		WHERE setrole = 0 AND NOT pg_is_in_recovery() AND setting ~* '^synchronous_commit=(local|off|false|no|0)\$' ORDER BY 1") &&
 		publish unsafe-settings "$(echo "$unsafe" | xargs)"
 	pending=$(pending_restart "$configured") && publish pending-restart "$(echo "$pending" | xargs)"
 }

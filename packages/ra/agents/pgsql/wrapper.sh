@@ -104,8 +104,8 @@ agent_promote() {
 
 # The standard agent's validation edits postgresql.conf, so it must not run for a configuration that is only being checked.
 agent_validate() {
-	if is_true "${OCF_RESKEY_strict_sync:-}"; then
-		reason "strict_sync does not work with rep_mode; run \"systole postgresql setup\" on the primary first"
+	if is_true "${OCF_RESKEY_strict_sync:-}" || is_true "${OCF_RESKEY_require_tls:-}"; then
+		reason "strict_sync and require_tls do not work with rep_mode; run \"systole postgresql setup\" on the primary first"
 		return $OCF_ERR_CONFIGURED
 	fi
 	case ${OCF_RESKEY_rep_mode:-} in sync | async) return $OCF_SUCCESS ;; esac

@@ -68,8 +68,9 @@ describe('the primary', () => {
   });
 
   test.for([
-    [{ refusal: 'sorry, too many clients already' }, 191, 'max_connections'],
-    [{ refusal: 'could not fork new process', readiness: '2' }, 191, 'refuses connections'],
+    [{ refusal: 'tut mir leid, schon zu viele Verbindungen' }, 191, 'max_connections'],
+    [{ refusal: 'konnte neuen Prozess nicht starten', readiness: '2' }, 191, 'refuses connections'],
+    [{ refusal: 'No such file. Is the server running locally?', readiness: '2' }, 9, 'No such file'],
     [{ refusal: 'the database system is in recovery mode', readiness: '1' }, 191, 'in recovery'],
     [{ free: '100' }, 191, 'is full'],
     [{ refusal: 'timeout-frozen' }, 9, 'does not respond'],

@@ -84,7 +84,7 @@ export class Machine {
     }
     this.writeWal('0/1000028 CHECKPOINT', '0/1000100 COMMIT', '0/1000300 COMMIT');
     this.write('bin/pg_ctl', '');
-    this.write('bin/postgres', '#!/bin/sh\ncase $2 in archive_mode) echo off ;; *) echo 10 ;; esac\n');
+    this.write('bin/postgres', '#!/bin/sh\ncase $2 in archive_mode) echo off ;; lc_messages) ;; *) echo 10 ;; esac\n');
     for (const file of ['daemon', 'run/pgsql-db/report-due', 'unsupported']) this.write(file, '');
     this.write('agent', agent);
     this.write('proc/uptime', '1000.00 0\n');

@@ -180,7 +180,7 @@ psql() {
 	case $1 in host=vip*) called psql primary "${2%%[!A-Z_]*}" && query_the_primary "$2"; return ;; esac
 	[ -d proc/100 ] || return 2
 	case $refusal,$1 in
-	,* | *clients*,*replication=database) ;;
+	,* | *Verbindungen*,*replication=database) ;;
 	timeout*)
 		[ "$refusal" = timeout-frozen ] || echo 'voluntary_ctxt_switches: 1' >>proc/100/status
 		sleep "$seconds"
@@ -192,6 +192,7 @@ psql() {
 	*config_file*)
 		grep -q "^synchronous_standby_names = '\"n2\"'" "$settings" && echo "t \"n2\" 0/1000400 f t $stream t f" || echo "t - 0/1000400 f t $stream t f"
 		;;
+	*is_full*) echo t ;;
 	*pg_last_wal_receive_lsn*) echo "$replay f f" ;;
 	*RecoveryRetrieveRetryInterval*) echo "$wal_end_here" ;;
 	*string_agg\(current_setting*) echo 10:10 10:10 10:10 10:10 10:10 ;;

@@ -1,5 +1,5 @@
 /** Decides whether a server is ready for `postgresql setup`, before anything is changed or stopped. */
-import { admitsClients, trustingRules } from './hba.ts';
+import { admitsClients, rulesWithoutScram, trustingRules, withTlsOnly } from './hba.ts';
 
 export interface Verdict {
   /** Each says what is wrong and how to fix it. */
@@ -30,6 +30,7 @@ export interface PrimaryFacts {
   readonly hba: string;
   /** Setup must change `listen_addresses`. */
   readonly opensAddresses: boolean;
+  readonly isTlsRequired: boolean;
 }
 
 const recoveryTargets = ['', '_time', '_xid', '_name', '_lsn'].map((suffix) => `recovery_target${suffix}`);
@@ -54,6 +55,12 @@ const freeBytesMin = 64 * 2 ** 20;
 const when = (isTrue: boolean, text: string): readonly string[] => (isTrue ? [text] : []);
 
 const mebibytes = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} MiB`;
+
+const scramProblems = (hba: string, user: string, alternative: string): readonly string[] =>
+  rulesWithoutScram(hba, user).map(
+    (rule) =>
+      `encrypted replication needs the method scram-sha-256, but pg_hba.conf has "${rule}"; change that, or if replication is already protected, ${alternative}`,
+  );
 
 export function checkPrimary(facts: PrimaryFacts): Verdict {
   const { user, data, running, configured, logicalSlots, hba } = facts;
@@ -84,6 +91,7 @@ export function checkPrimary(facts: PrimaryFacts): Verdict {
           `the tablespace at ${path} is inside one of PostgreSQL's own directories, so it cannot be copied; move it`,
         ),
       ),
+      ...(facts.isTlsRequired ? scramProblems(hba, user, 'use --no-tls') : []),
       ...when(facts.freeBytes < freeBytesMin, `${data} has only ${mebibytes(facts.freeBytes)} of free disk space`),
       ...when(
         facts.hasRole && !facts.hasPassword,
@@ -125,6 +133,40 @@ function isReserved(path: string, data: string, tablespaces: readonly string[]):
   const own =
     /^(?:base|global|pg_(?:commit_ts|dynshmem|logical|multixact|notify|replslot|serial|snapshots|stat|stat_tmp|subtrans|tblspc|twophase|wal|xact))(?:\/|$)/;
   return path === data || own.test(below(data)) || tablespaces.some((other) => /^PG_\d+_\d+/.test(below(other)));
+}
+
+export interface EncryptionFacts {
+  readonly user: string;
+  readonly superuser: string;
+  readonly hba: string;
+  /** Null if the replication user has no password. */
+  readonly hasScramPassword: boolean | null;
+  /** The sessions from other machines, except the standby's. */
+  readonly sessions: readonly { readonly user: string | null; readonly address: string; readonly hasTls: boolean }[];
+}
+
+/** Whether a running pair can require TLS without locking out its standby or its clients. */
+export function checkEncryption({ user, superuser, hba, hasScramPassword, sessions }: EncryptionFacts): Verdict {
+  const affected = new Set(
+    sessions.flatMap((one) =>
+      one.hasTls && one.user !== superuser ? [] : `${one.user} from ${one.address}${one.hasTls ? '' : ' without TLS'}`,
+    ),
+  );
+  return {
+    problems: [
+      ...scramProblems(hba, user, 'set the parameter require_tls to false'),
+      ...when(
+        hasScramPassword !== true,
+        `the role ${user} has no SCRAM password; run "systole postgresql rotate-password" first`,
+      ),
+    ],
+    risks: when(
+      affected.size > 0 && withTlsOnly(hba, superuser) !== hba,
+      `these clients could not log in again as ${superuser}, or with sslmode=disable: ${[...affected].join(', ')}. ` +
+        'Reconfigure them, or give them a rule of their own in pg_hba.conf on both nodes',
+    ),
+    warnings: [],
+  };
 }
 
 export interface StandbyFacts {

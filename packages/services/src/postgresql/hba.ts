@@ -90,23 +90,67 @@ export interface AccessRequest {
   readonly user: string | undefined;
   /** The networks of the clients. Undefined means directly connected ones, if the file has no decision about them. */
   readonly networks: readonly string[] | undefined;
+  /** The rules for clients do not admit this user. */
+  readonly superuser: string;
+  /** Otherwise the rules require TLS only if the file already does. */
+  readonly isTlsRequired: boolean;
 }
 
+const clientRules = (type: string, network: string, superuser: string): readonly string[] => [
+  `${type} all ${superuser} ${network} reject ${marker}`,
+  `${type} all all ${network} scram-sha-256 ${marker}`,
+];
+
 /** The lines that the file needs for replication, and for the clients. */
-export function missingRules(text: string, { user, networks, includesSelf }: AccessRequest): readonly string[] {
-  const type = requiresTls(text) ? 'hostssl' : 'host';
-  const existing = user === undefined ? [] : replicationRules(text, user);
+export function missingRules(text: string, request: AccessRequest): readonly string[] {
+  const { user, networks, includesSelf, superuser, isTlsRequired } = request;
+  const type = isTlsRequired || requiresTls(text) ? 'hostssl' : 'host';
+  const existing = (user === undefined ? [] : replicationRules(text, user)).filter(
+    (rule) => !isTlsRequired || rule.type !== 'hostnossl',
+  );
   const hasReplication = user === undefined || admitsBothNodes(existing, includesSelf);
   const replicationType = existing.length > 0 && existing.every((rule) => rule.type === 'hostssl') ? 'hostssl' : type;
   const clients = networks ?? (isLocalOnly(text) ? ['samenet'] : []);
+  const admitted = admittedNetworks(text);
   return [
     // pg_rewind connects to the database postgres.
-    ...(hasReplication ? [] : [`${replicationType} replication,postgres ${user} samenet`]),
-    ...clients.map((network) => `${type} all all ${network}`),
-  ]
-    .map((rule) => `${rule} scram-sha-256 ${marker}`)
-    .filter((line) => !text.split('\n').includes(line));
+    ...(hasReplication ? [] : [`${replicationType} replication,postgres ${user} samenet scram-sha-256 ${marker}`]),
+    ...clients.flatMap((network) => (admitted.includes(network) ? [] : clientRules(type, network, superuser))),
+  ].filter((line) => !text.split('\n').includes(line));
 }
+
+const isOwnClientRule = (rule: Rule): boolean =>
+  isOwn(rule) && admits(rule) && rule.databases.includes('all') && rule.users.includes('all');
+
+/** The networks whose clients the setup has admitted. */
+export const admittedNetworks = (text: string): readonly string[] =>
+  rulesIn(text).flatMap((rule) => (isOwnClientRule(rule) ? rule.address : []));
+
+/** Makes the rules that the setup has added require TLS, and exclude the superuser. The operator's rules stay as they are. */
+export function withTlsOnly(text: string, superuser: string): string {
+  const lines = text.split('\n');
+  const own = new Map(rulesIn(text).flatMap((rule) => (isOwn(rule) ? [[rule.index, rule] as const] : [])));
+  const secured = lines.map((line, index) => (own.has(index) ? line.replace(/^host(?=\s)/, 'hostssl') : line));
+  return secured
+    .flatMap((line, index) => {
+      const rule = own.get(index);
+      if (rule === undefined || !isOwnClientRule(rule)) return line;
+      const [rejection = ''] = clientRules('hostssl', rule.address, superuser);
+      return secured.slice(0, index).includes(rejection) ? line : [rejection, line];
+    })
+    .join('\n');
+}
+
+/** The rules with which the standby could log in without SCRAM, so that it could not authenticate the primary. */
+export const rulesWithoutScram = (text: string, user: string): readonly string[] =>
+  networkRules(text).flatMap((rule) => {
+    const { type, databases, users, method, line } = rule;
+    const applies =
+      type !== 'hostnossl' && databases.includes('replication') && [user, 'all'].some((name) => users.includes(name));
+    return applies && admits(rule) && !['scram-sha-256', 'md5'].includes(method)
+      ? line.trim().replaceAll(/\s+/g, ' ')
+      : [];
+  });
 
 /**
  * The replication rule concerns only its own user. It comes first, or right after the operator's rules for that user's replication.

@@ -71,13 +71,14 @@ export const postgresqlRecipe: Recipe = {
     },
     { name: 'port', meaning: 'the TCP port (default: 5432)', kind: 'number', isOptional: true },
     { name: 'user', meaning: 'the replication user', fallback: 'replicator' },
+    { name: 'require_tls', meaning: 'whether replication must be encrypted: true or false', fallback: 'true' },
     ...addressParameters(['database', 'address']),
   ],
   // A promotion replays the remaining WAL, which can take long. The agent itself notices if that hangs.
   text: `primitive {server_id} ocf:systole:pgsql \\
     params pgctl=/usr/lib/postgresql/{version}/bin/pg_ctl pgdata={pgdata} config=/etc/postgresql/{version}/{cluster}/postgresql.conf \\
     socketdir=/run/postgresql logfile=/var/log/postgresql/postgresql-{version}-{cluster}.log \\
-    repuser={user} node_list={nodes} master_ip={ip}{port? pgport={port}} \\
+    repuser={user} node_list={nodes} master_ip={ip}{port? pgport={port}} require_tls={require_tls} \\
     op start timeout=60s op stop timeout=60s op promote timeout=1h op demote timeout=60s op notify timeout=60s \\
     op monitor interval=3s timeout=60s op monitor interval=2s role=Promoted timeout=60s
 clone {id} {server_id} meta promotable=true notify=true promoted-max=1 clone-max=2 priority=10 self-healing=true \\

@@ -3,8 +3,10 @@ import type { Step } from '@systole/procedures/driven-steps';
 import type { Kinds } from '@systole/procedures/driven/advance';
 import { withDeployFailure } from './deploy-failures.ts';
 import {
+  encryptionSteps,
   type NewPrimary,
   type NewStandby,
+  type PairEncryption,
   type PasswordRotation,
   primarySteps,
   rotationSteps,
@@ -29,6 +31,8 @@ function stepsOf(kind: string, input: unknown, holder: string): readonly Step[] 
       return primarySteps(input as NewPrimary, holder);
     case 'postgresql-standby':
       return standbySteps(input as NewStandby, holder);
+    case 'postgresql-encrypt':
+      return encryptionSteps(input as PairEncryption);
     case 'postgresql-password':
       return rotationSteps(input as PasswordRotation);
     case 'service-add':

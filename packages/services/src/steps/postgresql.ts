@@ -1,11 +1,11 @@
-/** The steps of `postgresql setup` on each of the two nodes, and of `postgresql rotate-password`. */
+/** The steps of `postgresql setup` on each of the two nodes, and of `postgresql rotate-password` and `encrypt`. */
 import { type Change, type Procedure, resourceIdOf } from '@systole/cib';
 import { configuredNames } from '@systole/diagnostics/findings/part-names';
 import type { Draft } from '@systole/language/draft/draft';
 import type { Item } from '@systole/language/model/items';
 import { readValues, withValue } from '@systole/language/model/values';
 import { observedRows } from '@systole/pe';
-import { applying, type Situation, type Step, stopAndRemove } from '@systole/procedures/driven-steps';
+import { applying, editing, type Situation, type Step, stopAndRemove } from '@systole/procedures/driven-steps';
 import { failedTakeovers, stateOf } from '@systole/procedures/services';
 import type { PairMember, PrimarySetup, ServerSetup, StandbySetup } from '@systole/procedures/task';
 
@@ -30,6 +30,12 @@ export interface NewStandby {
 export interface PasswordRotation extends PairMember {
   readonly primary: string;
   readonly hasStandby: boolean;
+}
+
+export interface PairEncryption extends PairMember {
+  readonly primary: string;
+  /** The earlier value of the parameter `require_tls`. */
+  readonly before: string | null;
 }
 
 /** A shutdown checkpoint or a start of a large database. */
@@ -138,4 +144,30 @@ export function rotationSteps({ primary, hasStandby, ...member }: PasswordRotati
     task: { name: 'postgresql-fetch-password', input: { ...member, peer: primary } },
   };
   return hasStandby ? [change, fetch] : [change];
+}
+
+/** The agents reload their servers. `pg_hba.conf` is changed last, when both are known to accept TLS. */
+export function encryptionSteps({ primary, before, ...member }: PairEncryption): readonly Step[] {
+  const setParameter = (value: string | undefined) =>
+    editing((draft) => draft.update(withValue(draft.need(member.resource), 'parameters', 'require_tls', value)));
+  const input = { ...member, parameters: { ...member.parameters, require_tls: 'true' } };
+  const nodes = [member.peer, primary];
+  return [
+    {
+      text: 'turning on TLS',
+      edit: setParameter('true'),
+      undo: [{ text: 'restoring the parameter require_tls', edit: setParameter(before ?? undefined) }],
+    },
+    ...nodes.map((node): Step => ({
+      text: `waiting for encrypted replication on ${node}`,
+      node,
+      task: { name: 'postgresql-await-tls', input },
+    })),
+    ...nodes.map((node): Step => ({
+      text: `changing pg_hba.conf on ${node}`,
+      node,
+      task: { name: 'postgresql-require-tls', input },
+      remains: 'Replication is encrypted. To finish pg_hba.conf, run "systole postgresql encrypt" again.',
+    })),
+  ];
 }

@@ -148,4 +148,5 @@ export const samples: readonly Sample[] = [
   { kind: 'postgresql-primary', cib: empty, input: primary },
   { kind: 'postgresql-standby', cib: empty, input: standby },
   { kind: 'postgresql-password', cib: empty, input: rotation },
+  { kind: 'postgresql-encrypt', cib: withAgents(pair), input: { ...rotation, before: null } },
 ];

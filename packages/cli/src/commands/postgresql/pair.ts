@@ -81,3 +81,13 @@ export const replicationOf = ({ status }: Cib, { primitive, self }: Pair): strin
     .find(({ id, name = id }) => name === self)
     ?.transientAttributes.flatMap(({ pairs }) => pairs)
     .find(({ name }) => name === `replication-${primitive.id}`)?.value;
+
+/** @throws SystoleError unless this node is the primary. */
+export function needPrimary(report: StatusReport, pair: Pair): void {
+  const primary = primaryOf(report, pair);
+  if (primary !== pair.self)
+    throw new SystoleError(
+      'refused',
+      primary === undefined ? `${pair.clone} has no primary; see "systole status"` : `run this command on ${primary}`,
+    );
+}

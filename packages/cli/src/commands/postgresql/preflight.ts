@@ -22,6 +22,7 @@ import {
   type Verdict,
 } from '@systole/services/postgresql/checks';
 import type { Context } from '../../shell/context.ts';
+import type { Pair } from './pair.ts';
 
 type ServerFacts = Pick<
   PrimaryFacts,
@@ -54,6 +55,7 @@ export function inspectPrimary(server: LocalServer, hba: string): PrimaryFacts &
     hasRole: hasUser(server),
     hasPassword: storedPassword(server) !== undefined,
     opensAddresses: !listensEverywhere(server),
+    isTlsRequired: server.isTlsRequired,
   }));
 }
 
@@ -88,6 +90,17 @@ const nearestExisting = (path: string): string => (existsSync(path) ? path : nea
 function freeBytesIn(paths: readonly string[]): number {
   const byDevice = new Map(paths.map(nearestExisting).map((path) => [statSync(path).dev, statfsSync(path)]));
   return [...byDevice.values()].reduce((sum, { bavail, bsize }) => sum + bavail * bsize, 0);
+}
+
+/** An older agent on the other node would ignore a new parameter. */
+export async function needSameRelease(context: Context, { self, peer }: Pair): Promise<void> {
+  const { parts } = await context.client.gather('likeness');
+  const [own, other] = [self, peer].map((name) => parts.find(({ node }) => node === name)?.likeness?.['systole']);
+  if (own !== other)
+    throw new SystoleError(
+      'refused',
+      `${peer} must be online with the same release of Systole; see "systole cluster diff"`,
+    );
 }
 
 /** Prints the warnings. @throws SystoleError `refused` with all problems. */

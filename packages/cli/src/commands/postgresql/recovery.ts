@@ -8,7 +8,7 @@ import { postgresqlOptions } from '../../options/postgresql.ts';
 import { commit, liveCib } from '../../shell/change.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
-import { awaitPrimary, awaitStandby } from './await-role.ts';
+import { awaitPrimary, awaitStandby, refuseIfHeldBack } from './await-role.ts';
 import { attributeOf, findPair, isCurrent, type Pair, primaryOf, replicationOf, setDataStatus } from './pair.ts';
 
 interface Situation {
@@ -115,6 +115,7 @@ function decideRejoin({ cib, report, draft, pair }: Situation): string {
   // A standby that has lost a database may still be streaming.
   if (isCurrent(draft, pair, self) && replicationOf(cib, pair)?.startsWith('broken') !== true)
     throw new SystoleError('refused', `${self} is already a synchronous standby`);
+  refuseIfHeldBack(report, draft, pair, self);
   setDataStatus(draft, pair, self, 'REJOIN');
   return `${pair.server.data} on ${self} will be replaced with a copy from ${peer}. Transactions that only ${self} has will be lost.`;
 }

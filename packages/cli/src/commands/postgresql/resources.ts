@@ -53,6 +53,7 @@ export function withNewPair(draft: Draft, self: string, options: SetupOptions, s
     `ip=${ip}`,
     `cidr_netmask=${prefix}`,
     `nic=${options.nic ?? ''}`,
+    `require_tls=${options['no-tls'] !== true}`,
     ...server,
   ]);
   const bans = base.nodes

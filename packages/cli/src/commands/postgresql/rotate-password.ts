@@ -7,18 +7,13 @@ import { query } from '@systole/machine/postgresql/local-server';
 import type { PasswordRotation } from '@systole/services/steps/postgresql';
 import type { Context } from '../../shell/context.ts';
 import { runDriven } from '../../shell/driven.ts';
-import { isCurrent, memberOf, primaryOf } from './pair.ts';
+import { isCurrent, memberOf, needPrimary } from './pair.ts';
 import { readPair } from './recovery.ts';
 
 export async function rotatePassword(context: Context, args: readonly string[]): Promise<void> {
   const { report, draft, pair } = await readPair(context, args);
   const { self, peer, clone, server } = pair;
-  const primary = primaryOf(report, pair);
-  if (primary !== self)
-    throw new SystoleError(
-      'refused',
-      primary === undefined ? `${clone} has no primary; see "systole status"` : `run this command on ${primary}`,
-    );
+  needPrimary(report, pair);
   if (server.user === server.owner)
     throw new SystoleError('refused', `the pair replicates as the superuser ${server.user}; use ALTER ROLE instead`);
   const hasStandby = draft.find(notSetUp(clone, peer)) === undefined;

@@ -20,13 +20,19 @@ import {
   stopUnit,
 } from '@systole/machine/postgresql/debian';
 import { needRoot } from '@systole/machine/postgresql/local-server';
-import { matchingSelf } from '@systole/machine/postgresql/own-address';
+import { accessOf } from '@systole/machine/postgresql/own-address';
 import { allowRewind, provideUser, removePassword, storedPassword } from '@systole/machine/postgresql/replication-user';
 import { fetchLogin } from '@systole/machine/postgresql/tasks';
 import { resume } from '@systole/procedures/driven-command';
 import { progressOf } from '@systole/procedures/driven-record';
 import { checkPrimary, checkStandby } from '@systole/services/postgresql/checks';
-import { missingRules, networkAccess, standbyRules, withRules } from '@systole/services/postgresql/hba';
+import {
+  admittedNetworks,
+  missingRules,
+  networkAccess,
+  standbyRules,
+  withRules,
+} from '@systole/services/postgresql/hba';
 import { oldestPostgresql } from '@systole/services/recipes/services';
 import { isAttributeOf, type NewPrimary, type NewStandby } from '@systole/services/steps/postgresql';
 import { present } from '../../host/time-zone.ts';
@@ -38,7 +44,8 @@ import type { Context } from '../../shell/context.ts';
 import { runDriven } from '../../shell/driven.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { execute, startRun } from '../../shell/procedure.ts';
-import { awaitPrimary, awaitStandby } from './await-role.ts';
+import { awaitPrimary, awaitStandby, refuseIfHeldBack } from './await-role.ts';
+import { refuseOtherOptions, refuseThirdNode } from './fixed-options.ts';
 import {
   attributeOf,
   findPair,
@@ -49,7 +56,7 @@ import {
   setAttribute,
   setDataStatus,
 } from './pair.ts';
-import { enforce, inspectPrimary, inspectStandby } from './preflight.ts';
+import { enforce, inspectPrimary, inspectStandby, needSameRelease } from './preflight.ts';
 import { idsFor, type SetupOptions, withAutomaticRejoin, withNewPair } from './resources.ts';
 
 const command = 'postgresql setup';
@@ -62,14 +69,21 @@ export async function setup(context: Context, args: readonly string[]): Promise<
   const [cib, report] = await Promise.all([liveCib(context), context.client.status()]);
   const draft = new Draft(cib.configuration);
   const pair = findPair(draft, report.node, options.cluster);
-  if (pair !== undefined) refuseOtherAddress(pair, options);
+  if (pair === undefined) refuseThirdNode(draft, report.node, options);
+  const isPrimary =
+    pair !== undefined && ['LATEST', 'FORCED'].includes(attributeOf(draft, pair, pair.self, 'data-status') ?? '');
+  if (pair !== undefined) {
+    refuseOtherOptions(draft, pair, isPrimary ? pair.peer : pair.self, options);
+    if (!isPrimary || primaryOf(report, pair) === undefined) refuseIfHeldBack(report, draft, pair, pair.self);
+    refuseToRemoveRules(pair, options);
+  }
   if (pair?.isWrapper === true && (options.allow ?? options.strict) !== undefined)
     throw new UsageError('enable automatic rejoin first, by running this command without --allow and --strict');
   const text = await (pair === undefined
     ? createPair(context, cib, report.node, options)
     : pair.isWrapper
       ? enableRejoin(context, cib, report, pair)
-      : ['LATEST', 'FORCED'].includes(attributeOf(draft, pair, pair.self, 'data-status') ?? '')
+      : isPrimary
         ? repairPrimary(context, pair, options)
         : addStandby(context, cib, pair, options));
   context.answer({ done: true, node: report.node, text }, text);
@@ -95,11 +109,13 @@ const networksOf = ({ allow }: SetupOptions): readonly string[] | undefined => a
 
 function announceRules(context: Context, rules: readonly string[]): void {
   for (const rule of rules) {
-    const [type, databases, , network] = rule.split(' ');
+    const [type, databases, users, network] = rule.split(' ');
     const from = network === 'samenet' ? 'directly connected networks' : network;
     const how = type === 'hostssl' ? 'over TLS only' : 'also unencrypted ones';
-    if (databases === 'all')
-      context.remark(`the server now accepts password logins from ${from}, ${how}; see pg_hba.conf`);
+    if (databases === 'all' && users === 'all')
+      context.remark(
+        `the server now accepts password logins from ${from}, ${how}, except the superuser's; see pg_hba.conf`,
+      );
   }
 }
 
@@ -107,7 +123,7 @@ function announceRules(context: Context, rules: readonly string[]): void {
 function allowClients(context: Context, { server, peer }: Pair, options: SetupOptions): void {
   const networks = networksOf(options);
   if (networks === undefined) return;
-  const rules = missingRules(readHba(server), { user: undefined, networks, includesSelf: matchingSelf(server) });
+  const rules = missingRules(readHba(server), { ...accessOf(server), user: undefined, networks });
   editHba(server, (text) => withRules(text, rules));
   announceRules(context, rules);
   if (rules.length > 0) context.remark(`pg_hba.conf must be the same on ${peer}; run "systole ${command}" there too`);
@@ -131,10 +147,14 @@ async function applyStrictMode(context: Context, pair: Pair, { strict }: SetupOp
     : `\nStrict mode is not on yet. "systole ${command}" enables it once the standby is synchronous.`;
 }
 
-function refuseOtherAddress({ primitive }: Pair, { ip }: SetupOptions): void {
-  const address = readValue(primitive, 'parameters', 'master_ip');
-  if (ip !== undefined && ip.split('/')[0] !== address)
-    throw new SystoleError('refused', `${primitive.id} already uses the address ${address}; omit --ip`);
+/** Removing a rule could lock out clients, so that is left to the operator. */
+function refuseToRemoveRules({ server }: Pair, { allow }: SetupOptions): void {
+  const admitted = allow?.includes('none') === true ? admittedNetworks(readHba(server)) : [];
+  if (admitted.length > 0)
+    throw new SystoleError(
+      'refused',
+      `pg_hba.conf already admits clients from ${admitted.join(', ')}, and --allow removes no rule; edit the file on both nodes, and reload`,
+    );
 }
 
 function describePrimary({ self, peer, primitive }: Pair, hasStandby: boolean): string {
@@ -154,11 +174,7 @@ async function createPair(context: Context, cib: Cib, self: string, options: Set
     context.remark('warning: fencing is disabled, so a split brain can leave two primaries');
 
   const own = readHba(server);
-  const rules = missingRules(own, {
-    user: server.user,
-    networks: networksOf(options),
-    includesSelf: matchingSelf(server),
-  });
+  const rules = missingRules(own, { ...accessOf(server), user: server.user, networks: networksOf(options) });
   const facts = inspectPrimary(server, withRules(own, rules));
   enforce(context, self, checkPrimary(facts));
   setDataStatus(draft, pair, self, 'FORCED');
@@ -235,10 +251,7 @@ async function addStandby(context: Context, cib: Cib, pair: Pair, options: Setup
   const own = readHba(server);
   const state = standAloneState(server);
   const primaryHba = (await obtainLogin(context, pair, isNew)) ?? own;
-  const hba = standbyRules(own, primaryHba, {
-    user: isNew ? server.user : undefined,
-    includesSelf: matchingSelf(server),
-  });
+  const hba = standbyRules(own, primaryHba, { ...accessOf(server), user: isNew ? server.user : undefined });
   if (isBanned) draft.remove([ban]);
   if (needsCopy) setDataStatus(draft, pair, self, 'REJOIN');
   setAttribute(draft, pair, self, 'setup-password');
@@ -295,9 +308,7 @@ async function enableRejoin(context: Context, cib: Cib, report: StatusReport, pa
     );
   if (primaryOf(report, pair) !== self || !isCurrent(draft, pair, peer))
     throw new SystoleError('refused', 'run this command on the primary, while its standby is synchronous');
-  const { parts } = await context.client.gather('likeness');
-  const [own, other] = [self, peer].map((name) => parts.find(({ node }) => node === name)?.likeness?.['systole']);
-  if (own !== other) throw new SystoleError('refused', `upgrade Systole on ${peer} first; see "systole cluster diff"`);
+  await needSameRelease(context, pair);
   if (!(await context.confirm(`Enabling automatic rejoin restarts ${primitive.id} on both nodes. Continue?`)))
     return 'Nothing was changed.';
   allowRewind(pair.server);

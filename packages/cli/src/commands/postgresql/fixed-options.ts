@@ -1,0 +1,72 @@
+/** The options of `postgresql setup` that describe a new pair. For an existing one, they must be true already. */
+import { postgresqlPairs } from '@systole/admission/lint/postgresql';
+import { parseBoolean } from '@systole/cib';
+import { sh, SystoleError } from '@systole/kernel';
+import type { Draft } from '@systole/language/draft/draft';
+import { readValue } from '@systole/language/model/values';
+import type { Item } from '@systole/language/model/items';
+import type { Pair } from './pair.ts';
+import { idsFor, type SetupOptions } from './resources.ts';
+
+const addressOf = (draft: Draft, ip: string | undefined): Item | undefined =>
+  draft.items.find(
+    (item) =>
+      item.kind === 'primitive' && item.value.agent?.class !== 'stonith' && readValue(item, 'parameters', 'ip') === ip,
+  );
+
+function howToMove(draft: Draft, resource: string, ip: string | undefined, node: string): string {
+  const clone = draft.containerOf(resource)?.id ?? resource;
+  const ids = [clone, resource, addressOf(draft, ip)?.id ?? []].flat();
+  return [
+    'To replace a lost machine under the same name, which causes no outage, see "systole help cluster replace".',
+    `To use ${node} instead, create the pair again. This keeps the data, and restarts the database. On the primary, run:`,
+    sh`  systole --wait resource stop ${clone}`,
+    `  systole --wait configure delete ${ids.map((id) => sh`${id}`).join(' ')}`,
+    sh`  systole postgresql setup --ip ${ip ?? ''} --standby ${node}`,
+    `Then run "systole postgresql setup" on ${node}.`,
+  ].join('\n');
+}
+
+/** @param standby The node of the pair that is not its primary. @throws SystoleError if an option would have no effect. */
+export function refuseOtherOptions(draft: Draft, pair: Pair, standby: string, options: SetupOptions): void {
+  const { primitive, clone, self, peer } = pair;
+  const refusal = (text: string): SystoleError => new SystoleError('refused', text);
+  const ip = readValue(primitive, 'parameters', 'master_ip');
+  const [wantedIp = ip, prefix] = options.ip?.split('/') ?? [];
+  if (wantedIp !== ip)
+    throw refusal(`${primitive.id} already uses the address ${ip}; omit --ip, or select another server with --cluster`);
+  if (options.name !== undefined && idsFor(options)[0] !== clone)
+    throw refusal(`this server already belongs to ${clone}; omit --name, or select another server with --cluster`);
+  if (options.standby !== undefined && options.standby !== standby) {
+    throw refusal(
+      [self, peer].includes(options.standby)
+        ? sh`${options.standby} is the primary; for a switchover, run: systole resource move ${clone} ${standby}`
+        : `${clone} runs on ${self} and ${peer}, and --standby cannot change that.\n${howToMove(draft, primitive.id, ip, options.standby)}`,
+    );
+  }
+  const address = addressOf(draft, ip);
+  for (const [name, value] of Object.entries({ cidr_netmask: prefix, nic: options.nic })) {
+    if (value !== undefined && (address === undefined || readValue(address, 'parameters', name) !== value))
+      throw refusal(
+        sh`the address ${ip ?? ''} already exists; to change it, run: systole resource param ${address?.id ?? 'ADDRESS'} set ${name} ${value}`,
+      );
+  }
+  if (options['no-tls'] === true && parseBoolean(readValue(primitive, 'parameters', 'require_tls') ?? '') !== false)
+    throw refusal(
+      sh`--no-tls applies to a new pair; for this one, run: systole resource param ${primitive.id} set require_tls false`,
+    );
+}
+
+/** @throws SystoleError if the operator seems to want this node in a pair of two other nodes. */
+export function refuseThirdNode(draft: Draft, self: string, { ip }: SetupOptions): void {
+  const pair = postgresqlPairs(draft.finish()).find(
+    ({ nodes, parameters }) =>
+      !nodes.includes(self) && (ip === undefined || ip.split('/')[0] === parameters.get('master_ip')),
+  );
+  if (pair === undefined) return;
+  throw new SystoleError(
+    'refused',
+    `${pair.id} runs on ${pair.nodes.join(' and ')}, and cannot have a third server. For a separate pair, specify another address with --ip.\n` +
+      howToMove(draft, pair.id, pair.parameters.get('master_ip'), self),
+  );
+}
