@@ -40,16 +40,17 @@ const eventually = (check: () => unknown): Promise<unknown> => vi.waitFor(check,
 
 const rollingUpgrade = (cluster: SystemdCluster): Promise<unknown> => cluster.onAll(drainAndUpgrade);
 
+const servers = (cluster: SystemdCluster): Promise<string[]> =>
+  Promise.all(members.map((node) => cluster.sh(node, 'head -n 3 /var/lib/postgresql/15/main/postmaster.pid')));
+
 /** Neither the upgrade nor the first use of a new parameter restarts a server. */
 async function upgradeInPlace(cluster: SystemdCluster): Promise<void> {
-  const servers = (): Promise<string[]> =>
-    Promise.all(members.map((node) => cluster.sh(node, 'head -n 3 /var/lib/postgresql/15/main/postmaster.pid')));
-  const before = await servers();
+  const before = await servers(cluster);
   for (const node of members) await cluster.sh(node, `apt-get -y install /root/systole.deb\n${restartInPlace(node)}`);
-  expect(await servers()).toEqual(before);
+  expect(await servers(cluster)).toEqual(before);
   for (const value of ['true', 'false'])
     await cluster.sh('n1', `systole --wait resource param pgsql set strict_sync ${value}`);
-  expect(await servers()).toEqual(before);
+  expect(await servers(cluster)).toEqual(before);
 }
 
 describe(
@@ -100,9 +101,18 @@ describe(
             name: 'new replication password',
             inject: ({ cluster, active }) => cluster.sh(active, 'systole postgresql rotate-password'),
           },
+          {
+            name: 'encryption',
+            inject: async ({ cluster, active }) => {
+              const before = await servers(cluster);
+              expect(await cluster.sh(active, 'systole status')).toContain('systole postgresql encrypt');
+              await cluster.sh(active, 'systole postgresql encrypt');
+              expect(await servers(cluster)).toEqual(before);
+            },
+          },
           ...faults.filter(({ name }) => /^power cut|^then the other/u.test(name)),
         ];
-        expect(steps).toHaveLength(4);
+        expect(steps).toHaveLength(5);
         for await (const { fault, outageMs, violations } of runFaults(setup, steps, oldPackage)) {
           process.stdout.write(`${fault}: requests failed for ${Math.round(outageMs)} ms\n`);
           expect(violations, fault).toEqual({});

@@ -14,6 +14,7 @@ import { configured } from './support.ts';
 
 const samples: Readonly<Record<string, string>> = {
   address: '10.0.0.100',
+  boolean: 'true',
   id: 'sample',
   number: '24',
   duration: '100s',
@@ -69,12 +70,10 @@ describe('the postgresql recipe', () => {
     expect([meta.get('self-healing'), meta.get('priority')]).toEqual([undefined, '10']);
   });
 
-  test.each([
-    [13, 'sync'],
-    [14, undefined],
-  ])('gives version %i the rep_mode %s', (version, mode) => {
-    const server = allPrimitives(applied('', `version=${version}`).resources).find(({ id }) => id === 'pgsql');
-    expect(unconditionalValues(server?.parameters ?? []).get('rep_mode')).toBe(mode);
+  test('refuses a version that the agent cannot manage', () => {
+    expect(() => applied('', 'version=13')).toThrow('version must be at least 14');
+    const server = allPrimitives(applied('', 'version=14').resources).find(({ id }) => id === 'pgsql');
+    expect(unconditionalValues(server?.parameters ?? []).get('require_tls')).toBe('true');
   });
 });
 

@@ -144,7 +144,9 @@ test.each<readonly [string, string, Partial<PrimaryFacts>]>([
   ['risks', 'without a password', { hba: 'host all all 0.0.0.0/0 trust' }],
   ['warnings', 'admits no client', { hba: setUp(packaged, []) }],
   ['warnings', 'recovery_target_time', { configured: { ...configured, recovery_target_time: '2020-01-01' } }],
-  ['warnings', 'can lose acknowledged', { configured: { ...configured, synchronous_commit: 'off' } }],
+  ['risks', 'corrupt the data', { configured: { ...configured, fsync: 'off' } }],
+  ['risks', 'become asynchronous', { configured: { ...configured, synchronous_standby_names: 'other' } }],
+  ['risks', 'can lose acknowledged', { configured: { ...configured, synchronous_commit: 'off' } }],
   ['warnings', 'do not survive', { logicalSlots: ['cdc'] }],
 ])('the %s of a primary include "%s"', (kind, text, facts) => {
   expect(checkPrimary({ ...primary, ...facts })).toEqual({ ...nothing, [kind]: [expect.stringContaining(text)] });

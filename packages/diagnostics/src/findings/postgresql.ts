@@ -108,14 +108,17 @@ function exposedPassword(servers: readonly Server[]): readonly StatusFinding[] {
   return [finding('postgresql.passwordExposed', 'warning', { resource }, words)];
 }
 
-/** A resource with `rep_mode` cannot require TLS, and `verify` names its conversion. */
 function optionalTls([server]: readonly Server[], { configuration }: Cib): readonly StatusFinding[] {
   const parameters = postgresqlPairs(configuration).find(({ id }) => id === server?.resource)?.parameters;
-  if (server === undefined || parameters?.has('require_tls') || parameters?.has('rep_mode')) return [];
+  if (server === undefined || parameters === undefined || parameters.has('require_tls')) return [];
+  if (/\bsslmode\s*=\s*'?(?:require|verify-)/.test(parameters.get('primary_conninfo_opt') ?? '')) return [];
+  const remedy = parameters.has('rep_mode')
+    ? 'systole postgresql setup (this restarts the database); systole postgresql encrypt'
+    : 'systole postgresql encrypt (this restarts nothing)';
   const { resource, service } = server;
   const words = {
     text: `${service} does not require TLS for replication, so its data may cross the network unencrypted`,
-    advice: `run on the primary: systole postgresql encrypt (this restarts nothing); if the network is already protected: ${sh`systole resource param ${resource} set require_tls false`}`,
+    advice: `run on the primary: ${remedy}; if the network is already protected: ${sh`systole resource param ${resource} set require_tls false`}`,
   };
   return [finding('postgresql.tlsOptional', 'warning', { resource }, words)];
 }

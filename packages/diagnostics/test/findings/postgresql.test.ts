@@ -15,7 +15,7 @@ type Attributes = Readonly<Record<string, string>>;
 
 const configuration = configured(`node 1: n1 attributes db-data-status=LATEST
 node 2: n2
-primitive db ocf:systole:pgsql params node_list="n1 n2"
+primitive db ocf:systole:pgsql params node_list="n1 n2" require_tls=true
 clone store db meta promotable=true`);
 
 function pair(n1: Attributes, n2: Attributes = {}): Cib {
@@ -42,6 +42,7 @@ test.each([
     'synchronous_commit=local',
     /^warning.*can lose acknowledged.*n2 has synchronous_commit=local/,
   ],
+  ['db-unsafe-settings', 'synchronous_commit=off@shop', /^warning.*synchronous_commit=off for the database shop/],
   ['db-lost-files', 'base/5/16384 ...', /^warning.*n2 has lost files.*base\/5\/16384, \.\.\./],
   ['db-low-space', '131072:/srv/a b', /^warning.*n2 has less than 128 MiB free for \/srv\/a b,/],
   ['db-missing-libraries', 'postgis-3 vector', /^warning.*n2 is missing.*postgis-3, vector/],
@@ -55,6 +56,21 @@ test.each([
 ])('%s is reported with its remedy', (name, value, pattern) => {
   expect(wordsOf(pair({}, { [name]: value }))).toEqual([expect.stringMatching(pattern)]);
 });
+
+test.each([
+  ['', [/^warning.*does not require TLS.*primary: systole postgresql encrypt.*param db set require_tls false$/]],
+  ['rep_mode=sync', [/^warning.*primary: systole postgresql setup.*postgresql encrypt/]],
+  ['require_tls=false', []],
+  ['primary_conninfo_opt="sslmode=verify-full"', []],
+])(
+  'replication with the parameters "%s" is reported unless the operator has decided on TLS',
+  (parameters, patterns) => {
+    const own = configured(
+      `node 1: n1\nnode 2: n2\nprimitive db ocf:systole:pgsql params node_list="n1 n2" ${parameters}`,
+    );
+    expect(wordsOf({ ...pair({}), configuration: own })).toEqual(patterns.map((one) => expect.stringMatching(one)));
+  },
+);
 
 test('a restart is blamed only for a shutdown that was aborted after it began', () => {
   const earlier = pair({ 'db-aborted-shutdown': 'stop 2025-06-01T12:00:00Z' });

@@ -98,27 +98,32 @@ export function checkPrimary(facts: PrimaryFacts): Verdict {
         `the role ${user} exists, but its password is unknown; add the line "*:*:*:${user}:PASSWORD" to ~postgres/.pgpass`,
       ),
     ],
-    risks: trusting.map(
-      (rule) =>
-        `the server must listen on all addresses, where "${rule}" in pg_hba.conf would admit clients without a password`,
-    ),
-    warnings: [
-      ...when(
-        !admitsClients(hba, user),
-        'pg_hba.conf admits no client from another machine; add a rule on both nodes, or use --allow NETWORK',
+    risks: [
+      ...trusting.map(
+        (rule) =>
+          `the server must listen on all addresses, where "${rule}" in pg_hba.conf would admit clients without a password`,
       ),
-      ...when(targets.length > 0, `${targets.join(', ')} is left over from a restore, and will be ignored`),
       ...when(
         ['off', 'local'].includes(configured['synchronous_commit'] ?? ''),
-        `synchronous_commit is ${configured['synchronous_commit']}, so a failover can lose acknowledged transactions`,
+        `synchronous_commit is ${configured['synchronous_commit']}, so a failover can lose acknowledged transactions; turn it on`,
       ),
       ...when(
         (configured['synchronous_standby_names'] ?? '') !== '',
         'the cluster manages synchronous_standby_names, so existing standbys become asynchronous',
       ),
       ...['fsync', 'full_page_writes'].flatMap((name) =>
-        when(configured[name] === 'off', `${name} is off, so fencing or a power failure can corrupt the data`),
+        when(
+          configured[name] === 'off',
+          `${name} is off, so fencing or a power failure can corrupt the data; turn it on`,
+        ),
       ),
+    ],
+    warnings: [
+      ...when(
+        !admitsClients(hba, user),
+        'pg_hba.conf admits no client from another machine; add a rule on both nodes, or use --allow NETWORK',
+      ),
+      ...when(targets.length > 0, `${targets.join(', ')} is left over from a restore, and will be ignored`),
       ...when(
         logicalSlots.length > 0,
         `logical replication slots do not survive a failover: ${logicalSlots.join(', ')}`,

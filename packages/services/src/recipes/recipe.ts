@@ -17,8 +17,6 @@ export interface Recipe {
   /** Optional parameters of which exactly one must be given. */
   readonly oneOf?: readonly string[];
   readonly text: string;
-  /** The text to use instead, for parameters that the usual one does not support. */
-  readonly variant?: (values: ReadonlyMap<string, string>) => string | undefined;
 }
 
 export interface Parameter {
@@ -32,6 +30,7 @@ export interface Parameter {
   /** Another parameter, without which this one would have no effect. */
   readonly requires?: string;
   readonly kind?: keyof typeof kinds;
+  readonly minimum?: number;
 }
 
 export const healthCheck: Parameter = {
@@ -48,6 +47,7 @@ const kinds = {
   id: [/^[\p{L}_][\p{L}\p{N}_.-]*$/u, 'an ID (letters, digits, dots and hyphens)'],
   address: [/^(?:\d{1,3}(?:\.\d{1,3}){3}|[\da-f:]*:[\da-f:.]+)$/i, 'an IP address'],
   number: [/^\d+$/, 'a number'],
+  boolean: [/^(?:true|false)$/, 'true or false'],
   duration: [/^\d+(?:ms|s|m|min|h)?$/, 'a duration, such as 90s'],
   path: [/^\/\S*$/, 'an absolute path'],
   /** Only for a value that is never part of a list or a command line without quotes. */
@@ -69,7 +69,7 @@ export function readParameters(recipe: Recipe, words: readonly string[]): Readon
       problems.push(`${recipe.name} has no parameter "${name}"${didYouMean(name, names)}`);
     else given.set(name, word.slice(at + 1));
   }
-  for (const { name, meaning, fallback, derived, isOptional, requires, kind } of recipe.parameters) {
+  for (const { name, meaning, fallback, derived, isOptional, requires, kind, minimum } of recipe.parameters) {
     const value = given.get(name) ?? fallback ?? derived?.(given);
     if (value === undefined || value === '') {
       if (isOptional !== true) problems.push(`missing parameter ${name}: ${meaning}`);
@@ -80,6 +80,7 @@ export function readParameters(recipe: Recipe, words: readonly string[]): Readon
     if (requires !== undefined && !given.has(requires)) problems.push(`${name} can only be used with ${requires}`);
     const [pattern, expected] = kinds[kind ?? 'name'];
     if (!pattern.test(value)) problems.push(`${name} must be ${expected}, not "${maskValue(name, value)}"`);
+    else if (minimum !== undefined && Number(value) < minimum) problems.push(`${name} must be at least ${minimum}`);
   }
   if (recipe.oneOf !== undefined && recipe.oneOf.filter((name) => given.has(name)).length !== 1)
     problems.push(`specify either ${recipe.oneOf.join(' or ')}`);
@@ -102,9 +103,8 @@ export function fill(recipe: Recipe, values: ReadonlyMap<string, string>): strin
   // An IPv6 floating address would otherwise become the source of its node's own connections.
   const isSet = (name: string): boolean =>
     name === 'ipv6' ? values.get('ip')?.includes(':') === true : values.has(name);
-  const chosen = (recipe.variant?.(values) ?? recipe.text).replace(
-    /\{(\w+)\?((?:[^{}]|\{\w+\})*)\}/g,
-    (_, name: string, words: string) => (isSet(name) ? words : ''),
+  const chosen = recipe.text.replace(/\{(\w+)\?((?:[^{}]|\{\w+\})*)\}/g, (_, name: string, words: string) =>
+    isSet(name) ? words : '',
   );
   // Each optional meta attribute has its own keyword, but they belong in one set.
   return substitute(chosen.replace(/(?<= meta (?:\S+=\S+ )+)meta /g, ''))

@@ -37,30 +37,22 @@ const fileSystemOperations = 'op monitor interval=20s timeout=40s op start timeo
 /** Older servers do not tell a client whether they are the primary, which automatic rejoin relies on. */
 export const oldestPostgresql = 14;
 
-/** With `rep_mode`, the agent runs `ocf:heartbeat:pgsql`. */
-const postgresqlWithoutRejoin = `primitive {server_id} ocf:systole:pgsql \\
-    params pgctl=/usr/lib/postgresql/{version}/bin/pg_ctl psql=/usr/lib/postgresql/{version}/bin/psql pgdata={pgdata} \\
-    config=/etc/postgresql/{version}/{cluster}/postgresql.conf socketdir=/run/postgresql repuser={user}{port? pgport={port}} \\
-    rep_mode=sync node_list={nodes} master_ip={ip} primary_conninfo_opt="keepalives_idle=60 keepalives_interval=5 keepalives_count=5" \\
-    op start timeout=120s op stop timeout=120s op promote timeout=120s op demote timeout=120s op notify timeout=90s \\
-    op monitor interval=10s timeout=60s op monitor interval=9s role=Promoted timeout=60s
-clone {id} {server_id} meta promotable=true notify=true promoted-max=1 clone-max=2 migration-threshold=1 allow-duplicates=false \\
-    standby-files="/etc/postgresql/{version}/{cluster}/pg_hba.conf /etc/postgresql/{version}/{cluster}/conf.d"
-${primaryAddressLines}
-colocation {address_id}-with-primary inf: {address_id} {id}:Promoted
-order demote-then-{address_id}-stop Optional: {id}:demote {address_id}:stop symmetrical=false`;
-
 export const postgresqlRecipe: Recipe = {
   name: 'postgresql',
   summary: "Debian's PostgreSQL with synchronous replication between two nodes",
   details:
-    'This creates only the resources. "systole postgresql setup" also prepares the servers. Test fencing before you store any data.\n' +
-    `Before version ${oldestPostgresql}, the resource uses ocf:heartbeat:pgsql (rep_mode), and a failed primary does not rejoin automatically.`,
+    'This creates only the resources. "systole postgresql setup" also prepares the servers. Test fencing before you store any data.',
   parameters: [
     named('id', 'clone', 'database'),
     part('server_id', 'server', 'server', ['database', 'pgsql']),
     { name: 'nodes', meaning: 'the two nodes, separated by a space', kind: 'words' },
-    { name: 'version', meaning: 'the major version of PostgreSQL', kind: 'number', fallback: '15' },
+    {
+      name: 'version',
+      meaning: 'the major version of PostgreSQL',
+      kind: 'number',
+      minimum: oldestPostgresql,
+      fallback: '15',
+    },
     { name: 'cluster', meaning: "the name of Debian's database cluster", fallback: 'main' },
     {
       name: 'pgdata',
@@ -71,7 +63,7 @@ export const postgresqlRecipe: Recipe = {
     },
     { name: 'port', meaning: 'the TCP port (default: 5432)', kind: 'number', isOptional: true },
     { name: 'user', meaning: 'the replication user', fallback: 'replicator' },
-    { name: 'require_tls', meaning: 'whether replication must be encrypted: true or false', fallback: 'true' },
+    { name: 'require_tls', meaning: 'whether replication must be encrypted', kind: 'boolean', fallback: 'true' },
     ...addressParameters(['database', 'address']),
   ],
   // A promotion replays the remaining WAL, which can take long. The agent itself notices if that hangs.
@@ -87,7 +79,6 @@ ${primaryAddressLines}
 colocation {address_id}-with-primary inf: {address_id} {id}:Promoted
 order demote-then-{address_id}-stop Optional: {id}:demote {address_id}:stop symmetrical=false
 property priority-fencing-delay=5s`,
-  variant: (values) => (Number(values.get('version')) < oldestPostgresql ? postgresqlWithoutRejoin : undefined),
 };
 
 const haproxy: Recipe = {

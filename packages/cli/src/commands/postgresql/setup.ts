@@ -25,6 +25,7 @@ import { allowRewind, provideUser, removePassword, storedPassword } from '@systo
 import { fetchLogin } from '@systole/machine/postgresql/tasks';
 import { resume } from '@systole/procedures/driven-command';
 import { progressOf } from '@systole/procedures/driven-record';
+import { isOnline } from '@systole/procedures/run';
 import { checkPrimary, checkStandby } from '@systole/services/postgresql/checks';
 import {
   admittedNetworks,
@@ -80,7 +81,7 @@ export async function setup(context: Context, args: readonly string[]): Promise<
   if (pair?.isWrapper === true && (options.allow ?? options.strict) !== undefined)
     throw new UsageError('enable automatic rejoin first, by running this command without --allow and --strict');
   const text = await (pair === undefined
-    ? createPair(context, cib, report.node, options)
+    ? createPair(context, cib, report, options)
     : pair.isWrapper
       ? enableRejoin(context, cib, report, pair)
       : isPrimary
@@ -162,13 +163,15 @@ function describePrimary({ self, peer, primitive }: Pair, hasStandby: boolean): 
   return `${self} is the primary, at ${readValue(primitive, 'parameters', 'master_ip')}.${next}`;
 }
 
-async function createPair(context: Context, cib: Cib, self: string, options: SetupOptions): Promise<string> {
+async function createPair(context: Context, cib: Cib, report: StatusReport, options: SetupOptions): Promise<string> {
+  const self = report.node;
   const draft = withNewPair(new Draft(cib.configuration), self, options, describeCluster(options.cluster));
   const pair = findPair(draft, self, options.cluster);
   if (pair === undefined) throw new Error('the recipe has created no PostgreSQL resource');
   const { server, peer } = pair;
   if (isCurrent(draft, pair, peer) && attributeOf(draft, pair, self, 'data-status') !== 'LATEST')
     throw new SystoleError('refused', `${peer} was the last primary, so run this command there first`);
+  if (isOnline(report, peer)) await needSameRelease(context, pair);
   refuseUnlessItWouldStart({ ...cib, configuration: draft.finish() }, pair);
   if (!clusterOption(cib.configuration, 'fencing-enabled'))
     context.remark('warning: fencing is disabled, so a split brain can leave two primaries');
