@@ -222,12 +222,13 @@ describe('replacing data', options, () => {
     await using pair = await LocalPair.open();
     for (const node of nodes) await pair.sh(node, 'owner mkdir /var/lib/space');
     await pair.standAlone('n1', "CREATE TABLESPACE space LOCATION '/var/lib/space'");
-    await pair.sh('n2', 'owner mkdir -p /var/lib/space/PG_15_202209061/5');
+    const versionDirectory = await pair.sh('n1', 'ls /var/lib/space');
+    await pair.sh('n2', `owner mkdir -p /var/lib/space/${versionDirectory}/5`);
     await pair.perform('n1 start', 'n2 start', 'n1 promote');
     await pair.untilAttribute(
       'n2',
       'replication-db',
-      /^broken.*PG_15_202209061 may belong to another database cluster/,
+      new RegExp(`^broken.*${versionDirectory} may belong to another database cluster`),
     );
   });
 

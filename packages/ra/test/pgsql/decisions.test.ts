@@ -155,7 +155,7 @@ check(
   `own=LATEST has_slot=t sender=-
   query_primary() { :; }
   has_passed_barrier() { [ $caught_up = yes ] && effect barrier; }
-  is_peer_bound() { [ $cluster != split ]; }
+  is_node_bound() { [ $cluster != split ]; }
   read_statuses && supervise_standby`,
   {
     'the standby is excluded before commits stop waiting for it': {
@@ -209,7 +209,7 @@ check(
   'strict_sync',
   { OCF_RESKEY_strict_sync: ['true', 'false'], sync: yesNo, sole: yesNo },
   `own=LATEST other=DISCONNECT cluster=up
-  is_peer_bound() { :; }
+  is_node_bound() { :; }
   run_alone; is_waiting_for_standby`,
   {
     'commits keep waiting for a standby that is gone': {

@@ -25,7 +25,6 @@ import { allowRewind, provideUser, removePassword, storedPassword } from '@systo
 import { fetchLogin } from '@systole/machine/postgresql/tasks';
 import { resume } from '@systole/procedures/driven-command';
 import { progressOf } from '@systole/procedures/driven-record';
-import { isOnline } from '@systole/procedures/run';
 import { checkPrimary, checkStandby } from '@systole/services/postgresql/checks';
 import {
   admittedNetworks,
@@ -171,7 +170,7 @@ async function createPair(context: Context, cib: Cib, report: StatusReport, opti
   const { server, peer } = pair;
   if (isCurrent(draft, pair, peer) && attributeOf(draft, pair, self, 'data-status') !== 'LATEST')
     throw new SystoleError('refused', `${peer} was the last primary, so run this command there first`);
-  if (isOnline(report, peer)) await needSameRelease(context, pair);
+  if (report.nodes.some(({ name, state }) => name === peer && state === 'online')) await needSameRelease(context, pair);
   refuseUnlessItWouldStart({ ...cib, configuration: draft.finish() }, pair);
   if (!clusterOption(cib.configuration, 'fencing-enabled'))
     context.remark('warning: fencing is disabled, so a split brain can leave two primaries');
