@@ -1,6 +1,6 @@
 /** Reads the secrets that a service gets through its environment, so that they can be masked in its output. */
 import { basename, dirname, join, matchesGlob } from 'node:path';
-import { distinctSecrets, echoesIn, type Secret, secretVariables } from '@systole/cib';
+import { distinctSecrets, type Secret, secretVariables } from '@systole/cib';
 import type { EnvironmentSource } from '@systole/kernel';
 import { readdirBounded, readFileBounded } from '@systole/linux/system/bounded-files';
 import { possibleValues } from '@systole/ra/environment-file';
@@ -35,14 +35,13 @@ export class EnvironmentSecrets {
     const patterns = [...shown.matchAll(/^EnvironmentFiles=(.+) \(ignore_errors=\w+\)$/gm)].map(
       ([, path = '']) => path,
     );
-    // Every user can read `Environment=`, so only its passwords are masked.
     const inline = /^Environment=(.*)$/m.exec(shown)?.[1]?.match(/"(?:[^"\\]|\\.)*"|\S+/g) ?? [];
     return [
       ...inherited.flat(),
       ...patterns.flatMap(filesMatching).flatMap((path) => secretsInFile(path, unit)),
       ...inline.flatMap((assignment) => {
         const [, name = '', value = ''] = /^"?(\w+)=(.*?)"?$/.exec(assignment) ?? [];
-        return echoesIn({ name, value });
+        return secretVariables({ [name]: value }, unit);
       }),
     ];
   }

@@ -10,7 +10,7 @@ test("finds the secrets in all of a unit's environment files, and remembers them
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   writeFileSync(join(directory, 'a.env'), 'PORT=8080\nLICENSE="first-license"\nLICENSE=second-license\n');
   writeFileSync(join(directory, 'b.env'), 'PEM="first-key-line\nsecond/key+line"\n');
-  const shown = `Environment=MODE=cluster-wide "DB_PASSWORD=two words"
+  const shown = `Environment=MODE=production PAYMENTS=inline-value "DB_PASSWORD=two words"
 EnvironmentFiles=${directory}/*.env (ignore_errors=no)
 EnvironmentFiles=${directory}/missing (ignore_errors=yes)
 `;
@@ -19,6 +19,7 @@ EnvironmentFiles=${directory}/missing (ignore_errors=yes)
     'first-key-line',
     'first-key-line\nsecond/key+line',
     'first-license',
+    'inline-value',
     'second-license',
     'second/key+line',
     'two words',
