@@ -17,13 +17,6 @@ export function commandWords(directive: Directive): readonly string[] {
       'keepalived 2 passes shell operators to the program as arguments, and so does the import; if you need a shell, move the command into a script',
     );
   }
-  if (/passw(?:or)?d[= ]|\bmysql\w* (?:.* )?-p\S|redis-cli (?:.* )?-a |:\/\/[^\s/]+:[^\s/]+@/i.test(value)) {
-    report.add(
-      'different',
-      directive,
-      'this command seems to contain a password, which anyone who can read the cluster configuration would see; move it into a script',
-    );
-  }
   return raw.map((word) => word.replaceAll(/'([^']*)'|"([^"]*)"|\\(.)/g, '$1$2$3'));
 }
 
