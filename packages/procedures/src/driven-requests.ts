@@ -15,6 +15,8 @@ export type NodeSurvey = ServiceSurvey & { readonly node: string };
 export interface Reply {
   /** From the members that have responded. */
   readonly surveys?: readonly NodeSurvey[];
+  /** The members whose survey has ended with an error. */
+  readonly failures?: readonly { readonly node: string; readonly problem: string }[];
   readonly logs?: readonly (ResourceLog & { readonly node: string })[];
   readonly isCleaned?: true;
   readonly settled?: Cib;

@@ -18,7 +18,11 @@ export async function fulfil(sources: Sources, wanted: Request): Promise<Reply> 
   switch (wanted.type) {
     case 'survey': {
       const parts = await gather(sources, { what: 'service', request: wanted.survey });
-      return parts ? { surveys: parts.flatMap(({ node, service }) => (service ? { node, ...service } : [])) } : {};
+      if (parts === undefined) return {};
+      return {
+        surveys: parts.flatMap(({ node, service }) => (service ? { node, ...service } : [])),
+        failures: parts.flatMap(({ node, problem }) => (problem === undefined ? [] : { node, problem })),
+      };
     }
     case 'logs': {
       const parts = (await gather(sources, { what: 'logs', resource: wanted.resource, lines: wanted.lines })) ?? [];

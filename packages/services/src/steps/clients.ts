@@ -54,6 +54,17 @@ const surveyOf = ({ name, ports }: Endpoints, hosts: readonly string[]): Service
 
 const ask = (survey: ServiceSurveyRequest): ServiceDecision => ({ request: { type: 'survey', survey } });
 
+/** Repeats a survey that `node` has not answered. An error that persists there ends the step. */
+function awaitingSurvey(round: ServiceRound, node: string, survey: ServiceSurveyRequest): ServiceDecision {
+  const problem = surveyErrorOn(round, node);
+  if (problem === undefined || round.lasted('failing') < retryMs) return ask(survey);
+  const cause = `cannot test ${survey.name} from other nodes, because listing its sockets failed on ${node}: ${problem}`;
+  return isForced(round.procedure) ? { ...done, warnings: [cause] } : { cause: `${cause}. Fix that, or use --force` };
+}
+
+const surveyErrorOn = ({ reply }: ServiceRound, node: string): string | undefined =>
+  reply?.failures?.find((one) => one.node === node)?.problem;
+
 /** Whether a node other than `server` could connect to the host. Undefined if none has tried. */
 function isOpen(surveys: readonly NodeSurvey[], server: string, host: string | undefined): boolean | undefined {
   const attempts = surveys
@@ -107,9 +118,12 @@ export function recordingReachability(endpoints: Endpoints): ServiceAction {
     const host = round.addressOf(holder);
     const own = surveys.find(({ node }) => node === holder);
     if (own === undefined) {
-      if (round.lasted('silent') > retryMs)
+      if (surveyErrorOn(round, holder) === undefined && round.lasted('silent') > retryMs)
         return { ...done, warnings: [`${holder} did not respond, so ${name} is not tested from other nodes`] };
-      return ask({ ...surveyOf(endpoints, [host ?? [], addresses].flat()), ...defined({ unit }) });
+      return awaitingSurvey(round, holder, {
+        ...surveyOf(endpoints, [host ?? [], addresses].flat()),
+        ...defined({ unit }),
+      });
     }
     const before: Reachability = {
       ...socketsBefore(own, surveys),
@@ -133,7 +147,7 @@ function verify(
   const { name, ports } = endpoints;
   const { surveys = [] } = round.reply ?? {};
   const own = surveys.find((one) => one.node === node);
-  if (own === undefined) return ask(surveyOf(endpoints, hosts));
+  if (own === undefined) return awaitingSurvey(round, node, surveyOf(endpoints, hosts));
   for (const [family, addresses] of Map.groupBy(endpoints.addresses, familyOf)) {
     const sockets = before === undefined ? [] : withdrawn(before, ports, own, family);
     if (sockets.length > 0) return listensLocally({ ...endpoints, addresses }, sockets, node);
@@ -171,7 +185,8 @@ export function verifyInstance(round: ServiceRound, endpoints: Endpoints, node: 
 /** If the earlier sockets could not be recorded, an instance that listens only on loopback still fails. */
 function verifyWithoutBaseline(round: ServiceRound, endpoints: Endpoints, node: string): ServiceDecision | true {
   const { surveys } = round.reply ?? {};
-  if (surveys === undefined) return ask(surveyOf(endpoints, []));
+  if (surveys === undefined || surveyErrorOn(round, node) !== undefined)
+    return awaitingSurvey(round, node, surveyOf(endpoints, []));
   const own = surveys.find((one) => one.node === node);
   if (own?.sockets?.every(({ address }) => isLoopback(address)) !== true) return true;
   const missing = missingAtFirstStart(own, [own], endpoints.addresses);
@@ -229,7 +244,7 @@ export function verifyingNewService(endpoints: Endpoints): ServiceAction {
     if (holder === undefined) return undefined;
     const { surveys = [] } = round.reply ?? {};
     const own = surveys.find(({ node }) => node === holder);
-    if (own === undefined) return ask(surveyOf(endpoints, addresses));
+    if (own === undefined) return awaitingSurvey(round, holder, surveyOf(endpoints, addresses));
     const before = round.memory.listeners?.[holder];
     // New sockets are attributed to the service only if its own are not known.
     const local = before === undefined || (own.sockets ?? []).length > 0 ? [] : loopbackOnly(before, own.listeners);

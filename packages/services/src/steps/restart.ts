@@ -141,7 +141,8 @@ class RestartInPlace {
     if (this.#plan.method === 'probes') return awaitVerdict(this.#round, name, node);
     const found = verifyInstance(this.#round, this.#plan.endpoints, node);
     const hasPeer = this.#copies.some((one) => one.isServing && one.node !== node);
-    if (typeof found !== 'object' || !('cause' in found) || !hasPeer) return found;
+    // A test that could not be made says nothing about the instance, and names no node.
+    if (typeof found !== 'object' || !('cause' in found) || found.node === undefined || !hasPeer) return found;
     const cause = `${found.cause}\n${name} is being stopped on ${node}, so that its address cannot move there.`;
     return {
       isDone: false,

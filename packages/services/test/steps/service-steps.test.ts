@@ -179,6 +179,38 @@ test('service set keeps the old address until another node can connect to the ne
   expect(cib.configuration).toEqual(web.configuration);
 });
 
+describe('a survey of clients that fails', () => {
+  const changed = edited(web, ['configure primitive marker ocf:heartbeat:Dummy']);
+  const input: ServiceChange = {
+    name: 'web',
+    outside: [],
+    change: diff(web, changed),
+    running: { before: startup, after: startup },
+  };
+  const failed: Reply = { surveys: [], failures: names.map((node) => ({ node, problem: 'spawn ss ENOENT' })) };
+  const cause = /^cannot test web from other nodes, because listing its sockets failed on n\d: spawn ss ENOENT/;
+  const start = begun(web, 'service-set', input);
+
+  test.each([
+    ['before', web],
+    ['after', changed],
+  ])('%s the change ends the step with its cause', (_, { configuration }) => {
+    const { hasEnded, rollback, cib } = drive(start, 'n1', (_request, now) =>
+      now.configuration.resources.length === configuration.resources.length ? failed : listening(),
+    );
+    expect([hasEnded, rollback?.cause, cib.configuration]).toEqual([
+      true,
+      expect.stringMatching(cause),
+      web.configuration,
+    ]);
+  });
+
+  test('is repeated, because the error may be brief', () => {
+    const replies = [failed, failed];
+    expect(drive(start, 'n1', () => replies.pop() ?? listening())).toMatchObject({ step: 'finished', warnings: [] });
+  });
+});
+
 describe('the rollback of service set', () => {
   const change = diff(web, edited(web, ['configure primitive marker ocf:heartbeat:Dummy']));
   const running = { before: startup, after: { ...startup, primitives: ['marker'] } };
