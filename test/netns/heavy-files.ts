@@ -19,5 +19,6 @@ export const heavyFiles: readonly string[] = [
   'upgrade-packages',
   'upgrade-volume',
   'volume-aborted-resync',
+  'volume-protection',
   'volume-stand-ins',
 ].map((name) => `test/netns/${name}.test.ts`);

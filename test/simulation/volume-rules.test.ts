@@ -33,6 +33,18 @@ const proofFacts: readonly Partial<VolumeFacts>[] = [
     { verdict, isUnproven: true },
   ]),
   { isPeerStale: true },
+  ...combinationsOf<Partial<VolumeFacts>>({
+    isStrict: [false, true],
+    isHungAlone: [false, true],
+    isSuspended: [false, true],
+  }),
+  { isStrict: true, replication: 'SyncSource' },
+  ...combinationsOf<Partial<VolumeFacts>>({
+    hasDifferences: [true],
+    isSource: [false, true],
+    isKeptByBoth: [false, true],
+    isComparing: [false, true],
+  }),
   { hasContinuedAlone: true },
   { hasContinuedAlone: true, isUnproven: true },
   ...combinationsOf<Partial<VolumeFacts>>({
@@ -60,6 +72,8 @@ const assignments = (facts: VolumeFacts): string =>
   `forced=${flag(facts.isForced)} replaced=${flag(facts.isReplaced)} verdict=${facts.verdict ?? ''} ` +
   `unproven=${flag(facts.isUnproven)} continued_alone=${flag(facts.hasContinuedAlone)} ` +
   `shared_position=${flag(facts.hasSharedPosition)} unconfirmed=${flag(facts.isUnconfirmed)} ` +
+  `source_kib=${facts.isSource === true ? 4 : ''} both_kept=${flag(facts.isKeptByBoth)} strict=${flag(facts.isStrict)} ` +
+  `stalled_ms=${facts.isHungAlone === true ? 60_000 : 0} answered_ms=20000 ` +
   `peer_stale=${flag(facts.isPeerStale)} comparing=${flag(facts.isComparing)} unsynced_kib=${facts.hasDifferences === true ? 4 : 0}`;
 
 const script = `. "$1"

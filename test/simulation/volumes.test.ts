@@ -186,6 +186,43 @@ test('with two_node, a primary that loses the fencing race has acknowledged noth
   expect(runWith(faults, shipped, pair).violation).toBeUndefined();
 });
 
+describe('a strict volume', () => {
+  const strict = { ...trio, strictVolume: true };
+  const standbyLeaves: Faults = [[20, { kind: 'leave', node: 2, forMs: 20_000 }]];
+
+  class WritesAlone extends VolumeRules {
+    override mayWrite(): boolean {
+      return true;
+    }
+  }
+
+  test.for(Object.entries({ aloneThenLost, secondaryReboots, standbyLeaves, primaryRolledBack }))(
+    'acknowledges nothing alone, and recovers from %s',
+    ([, faults]) => {
+      expect(runWith(faults, shipped, strict).violation).toBeUndefined();
+    },
+  );
+
+  test('that resumes its writes violates S88', () => {
+    expect(runWith(secondaryReboots, withRules(new WritesAlone()), strict).violation?.law).toBe('S88');
+  });
+});
+
+describe('a disk that hangs', () => {
+  const hang = (node: number, forMs: number): Faults[number] => [30, { kind: 'volumeDiskHang', node, forMs }];
+
+  /** Whether the standby is promoted while the primary's disk still hangs. */
+  function failsOver(...faults: Faults): boolean {
+    const { violation, transcript } = runWith(faults);
+    expect(violation).toBeUndefined();
+    return transcript.lines(30_000, 200_000).some((line) => line.includes('wiki-volume: promoting → promoted'));
+  }
+
+  test('under the primary causes a failover', () => expect(failsOver(hang(1, 180_000))).toBe(true));
+  test('briefly causes none', () => expect(failsOver(hang(1, 50_000))).toBe(false));
+  test('under both nodes causes none', () => expect(failsOver(hang(1, 130_000), hang(2, 120_000))).toBe(false));
+});
+
 describe('service set --data', () => {
   function textOf(more: object, ...others: Faults): string {
     const command: Fault = { kind: 'operator', command: { type: 'volume', node: 1, ...more } };

@@ -106,12 +106,16 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'replica.catchingUp': 'A replica is behind its primary. It is only a note while another replica is in sync.',
   'replica.differed':
     "The last comparison of a replicated volume's copies found differences, which are repaired automatically.",
+  'replica.differs': 'The two copies of a replicated volume differ, and an operator must choose the correct one.',
   'replica.invalid': "An agent's replication report is malformed, so the replica counts as out of sync.",
+  'replica.notKept':
+    'A node cannot keep its version of the differing blocks of a replicated volume, so they are not repaired.',
   'replica.pending': 'A transition is in progress, and a replica of a promotable clone has not started.',
   'replica.rolledBack':
     'The only current copy of a replicated volume was rolled back, as by restoring a snapshot, so writes have been lost.',
   'replica.stopped':
     'The copy of a replicated volume is not running on an online node, so its service cannot fail over.',
+  'replica.unencrypted': 'Replication is not encrypted, and the operator has not declared that it need not be.',
   'resource.blocked': 'A resource cannot be recovered safely, usually after a failed stop.',
   'resource.checkFailing': 'A health check is failing, and the resource is recovered unless it passes again soon.',
   'resource.dataLeftBehind': 'A resource has data on the local disk of a node other than the one that runs it.',

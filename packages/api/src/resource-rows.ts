@@ -25,11 +25,16 @@ const replicationLabels: Readonly<Record<Replication['state'], string>> = {
   unknown: 'replication not monitored',
 };
 
-const formatMinute = (at: number): string => `${new Date(at).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+export const formatMinute = (at: number): string => `${new Date(at).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 
 /** For lists of resources: `catching up, 45 s behind`, or `in sync, verified 2027-01-05 09:30 UTC`. */
 export function replicationLabel(replication: Replication): string {
-  if (replication.state === 'in-sync' && replication.volume?.soleCopy === 'self') return 'only current copy';
+  const { soleCopy, soleSince } = replication.volume ?? {};
+  const since = soleSince === undefined ? undefined : formatMinute(soleSince);
+  if (replication.state === 'in-sync' && soleCopy === 'self')
+    return `only current copy${since ? ` since ${since}` : ''}`;
+  if (replication.state === 'broken' && soleCopy === 'peer' && since)
+    return `${replicationLabels.broken}, last in sync ${since}`;
   const verified = replication.state === 'in-sync' ? replication.volume?.verified : undefined;
   const detail = verified === undefined ? describeLag(replication) : `verified ${formatMinute(verified.at)}`;
   return [replicationLabels[replication.state], detail ?? []].flat().join(', ');

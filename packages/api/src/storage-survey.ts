@@ -23,6 +23,8 @@ export const storageSurveySchema = strictObject({
 export interface StorageSurvey {
   /** The kernel module and the packages that are missing. */
   readonly missing: readonly string[];
+  /** Whether the kernel can encrypt a volume's replication. Undefined if the node's agent lacks that option and the strict mode. */
+  readonly encryption?: { readonly problem?: string };
   /** In the order of the request. */
   readonly disks: readonly DiskFacts[];
   readonly spares: readonly DiskFacts[];

@@ -11,10 +11,13 @@ const ids = (...numbers: readonly number[]): string => numbers.map((one) => Stri
 
 const inSync = `role=Secondary disk=UpToDate connection=Connected replication=Established peer_disk=UpToDate suspended=no
 holder=none forced= replaced= peer=n2 peer_endpoint=there size_kib=1000 unsynced_kib=0 verdict=connect
+source_kib= both_kept= strict= exposed= stalled_ms=0 answered_ms=0
 unproven= continued_alone= shared_position= unconfirmed= comparing= peer_stale= own_index=0 witness= position=10 generations=${ids(2, 0, 1, 0)}
 peer_state=proven peer_position=10 peer_generations=${ids(2, 0, 1, 0)}`;
 const alone = 'connection=Connecting replication=Off peer_disk=DUnknown';
 const splitBrain = `${alone} connection=StandAlone`;
+const chosenSource = 'role=Primary unsynced_kib=4 source_kib=4';
+const hung = 'role=Primary stalled_ms=60000 answered_ms=20000';
 const abortedResync = 'role=Primary disk=Diskless holder=self peer_stale=yes';
 
 const questions = {
@@ -217,9 +220,24 @@ const rules: readonly { rule: string; row: Row; defect: readonly [string, string
     defect: ['! must_confirm_peer || return 1', ''],
   },
   {
-    rule: 'a standby that differs is banned before it is repaired',
-    row: ['role=Primary unsynced_kib=4', 'step', 'claim'],
-    defect: [' && [ "$unsynced_kib" = 0 ]', ''],
+    rule: 'a difference overwrites nothing unless its source is known',
+    row: ['role=Primary unsynced_kib=4 both_kept=yes', 'step', 'grow'],
+    defect: [' && [ "$source_kib" = "$unsynced_kib" ]', ''],
+  },
+  {
+    rule: 'nor before both versions have been kept',
+    row: [chosenSource, 'step', 'none'],
+    defect: [' || [ -z "$both_kept" ]', ''],
+  },
+  {
+    rule: 'a copy that has returned is not confirmed while it differs',
+    row: ['role=Primary holder=self unsynced_kib=4', 'step', 'confirm'],
+    defect: ['{ [ -n "$unconfirmed" ] || peer_differs; }', '[ -n "$unconfirmed" ]'],
+  },
+  {
+    rule: 'a hung disk is kept while the record forbids the promotion of the peer, or the peer could not run alone',
+    row: [`${hung} strict=yes`, 'promotable', 'yes'],
+    defect: [`"$role $holder $strict" = 'Primary none '`, '"$role" = Primary'],
   },
   {
     rule: 'only a primary compares the copies',
@@ -262,7 +280,10 @@ test('every state that needs no operator has a way forward', () => {
     [`${alone} disk=Consistent holder=self continued_alone=yes`, 'promotable', 'yes'],
     ['role=Primary disk=Diskless holder=self unconfirmed=yes', 'step', 'release'],
     ['holder=self unconfirmed=yes', 'step', 'confirm'],
-    ['role=Primary holder=self unsynced_kib=4', 'step', 'repair'],
+    ['role=Primary holder=self unsynced_kib=4', 'step', 'confirm'],
+    [`${chosenSource} both_kept=yes`, 'step', 'repair'],
+    ['unsynced_kib=4', 'promotable', 'yes'],
+    [hung, 'promotable', 'no'],
     ['role=Primary', 'verifies', 'yes'],
     ['holder=self forced=yes witness=50 peer_position=50', 'verdict', 'connect'],
     ['unproven=yes peer_state=incomplete', 'verdict', 'connect'],

@@ -14,7 +14,7 @@ import { redisFindings } from '@systole/diagnostics/findings/kept-data';
 import { localDataIn } from '@systole/diagnostics/findings/local-data';
 import { configuredNames } from '@systole/diagnostics/findings/part-names';
 import { postgresqlFindings } from '@systole/diagnostics/findings/postgresql';
-import { rolledBackCopyFindings } from '@systole/diagnostics/findings/volume-copies';
+import { volumeFindings } from '@systole/diagnostics/findings/volume-copies';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import { defined } from '@systole/kernel';
 import { type ServiceDefinition, serviceRows } from '@systole/services/state/service-rows';
@@ -203,7 +203,7 @@ export class SharedStatus {
       ...promotionFacts(node.cib),
       localData: localDataIn(node.cib),
       dataNodes: dataNodesOf(node.cib.configuration),
-      databases: [...postgresqlFindings(node.cib), ...redisFindings(node.cib), ...rolledBackCopyFindings(node.cib)],
+      databases: [...postgresqlFindings(node.cib), ...redisFindings(node.cib), ...volumeFindings(node.cib)],
       ...memberFacts(messaging, (id) => node.nodeName(id)),
       ...(isOverCorosync && messaging.links.every(({ up }) => !up) ? { isWithoutCorosync: true } : {}),
     };

@@ -17,7 +17,7 @@ export const web = ['primitive web ocf:heartbeat:Dummy', 'location home web 100:
 
 /** The replicated volume of the resource `wiki`. */
 export const volume = [
-  'primitive wiki-volume ocf:systole:volume params name=wiki directories=/srv/wiki size=100 minor=100 port=7790 secret=s ' +
+  'primitive wiki-volume ocf:systole:volume params name=wiki directories=/srv/wiki size=100 minor=100 port=7790 secret=s encrypt=true ' +
     'copies="n1,10.0.0.1,1,/dev/vdb n2,10.0.0.2,2,/dev/vdb" op monitor role=Promoted interval=4s op monitor role=Unpromoted interval=5s',
   'clone wiki-data wiki-volume meta promotable=true clone-max=2 interleave=true',
   'location wiki-data-nodes wiki-data resource-discovery=never -inf: n3',

@@ -11,7 +11,7 @@ import {
   resynchronizingOn,
   soleCopiesOn,
 } from '@systole/diagnostics/findings/replicas';
-import { rolledBackCopyFindings } from '@systole/diagnostics/findings/volume-copies';
+import { volumeFindings } from '@systole/diagnostics/findings/volume-copies';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import { refusalOfBrokenPromotion, unfitTarget } from '@systole/diagnostics/questions/broken-promotions';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
@@ -224,13 +224,13 @@ test('the status shows the latest comparison of the copies, whichever node has r
 test('a rollback of the only current copy is reported, with the command that dismisses it', () => {
   const pairs = [{ name: 'volume-rollback-wiki-volume', value: '2025-06-01T10:00:00Z' }];
   const nodes = base.configuration.nodes.map((one) => (one.name === 'n1' ? { ...one, attributes: [{ pairs }] } : one));
-  const findings = rolledBackCopyFindings({ configuration: { ...base.configuration, nodes } });
+  const findings = volumeFindings({ ...base, configuration: { ...base.configuration, nodes } });
   expect(findings.map(({ text, advice }) => `${text}; ${advice}`)).toEqual([
     expect.stringMatching(
       /wiki has lost writes.* on n1.*2025-06-01.*node attribute n1 delete volume-rollback-wiki-volume$/u,
     ),
   ]);
-  expect(rolledBackCopyFindings(base)).toEqual([]);
+  expect(volumeFindings(base)).toEqual([]);
 });
 
 test('a volume in a cluster that has two votes and no fencing is a weak point', () => {
@@ -310,3 +310,49 @@ test.for([
     expect(incident?.details.join().includes('Fast failover recovers wiki')).toBe(isFast);
   },
 );
+
+const findingsOf = (cib: Cib): readonly string[] =>
+  volumeFindings(cib).map(({ level, text, cause, advice }) => [level, text, cause, advice].join('; '));
+
+test('a volume that is not encrypted is reported until the operator has decided', () => {
+  const undecided = edited(base, ['resource param wiki-volume delete encrypt']);
+  expect(findingsOf(undecided)).toEqual([
+    expect.stringMatching(/^warning.*set wiki --encrypt.*set wiki --no-encrypt$/u),
+  ]);
+  expect(findingsOf(edited(base, ['resource param wiki-volume set encrypt false']))).toEqual([]);
+});
+
+test('a difference is reported once, with its files and the way to choose a source', () => {
+  const values: Record<string, string> = { n1: '60 4 /srv/wiki/old', n2: '120 8 /srv/wiki/a.db' };
+  const nodes = base.configuration.nodes.map((one) => ({
+    ...one,
+    attributes: [{ pairs: [{ name: 'volume-differences-wiki-volume', value: values[one.name] ?? '' }] }],
+  }));
+  const cib = { ...base, configuration: { ...base.configuration, nodes } };
+  expect(findingsOf(cib)).toEqual([
+    expect.stringMatching(
+      /^warning.*00:02 UTC: 8 KiB, in \/srv\/wiki\/a.db.*systole-wiki.differences.*--source NODE$/u,
+    ),
+  ]);
+  const full = withAttributeUpdate(base, { node: 'n2', values: { 'volume-kept-wiki-volume': '8 failed no room' } });
+  expect(findingsOf(full)).toEqual([expect.stringMatching(/n2 cannot keep its version.*no room.*replace-disk wiki/u)]);
+});
+
+test('a strict volume does not promise to survive the loss of one of its nodes', async () => {
+  const cib = edited(copies('in-sync', 'in-sync'), ['resource param wiki-volume set strict true']);
+  expect(await summaryOf(cib)).toMatch(/^Would not survive the loss of n1 or n2: wiki would wait for its second copy/u);
+});
+
+test('the status shows since when only one copy is current', () => {
+  const { configuration, ...rest } = copies('in-sync', 'broken: not connected to n1', 'n1');
+  const constraints = configuration.constraints.map((one) =>
+    one.kind === 'location' && one.id.endsWith('.record')
+      ? { ...one, rules: one.rules.map((rule) => ({ ...rule, id: `${one.id}-1a2b-since-86460` })) }
+      : one,
+  );
+  const { resources } = statusOf({ ...rest, configuration: { ...configuration, constraints } });
+  expect(resources.flatMap(({ replication }) => (replication ? [replicationLabel(replication)] : []))).toEqual([
+    'only current copy since 1970-01-02 00:01 UTC',
+    'replication broken, last in sync 1970-01-02 00:01 UTC',
+  ]);
+});

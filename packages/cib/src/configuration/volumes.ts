@@ -1,5 +1,6 @@
 /** Replicated volumes: the parameters of `ocf:systole:volume`, and the record of which node has the only current copy. */
 import { defined } from '@systole/kernel';
+import { parseBoolean } from '../model/boolean.ts';
 import type { Configuration } from '../model/configuration.ts';
 import type { Location } from '../model/constraints.ts';
 import type { Resource } from '../model/resources.ts';
@@ -17,7 +18,14 @@ export interface VolumeCopy {
   readonly disk: string;
 }
 
-export interface VolumeSettings {
+export interface VolumeProtection {
+  /** It never writes without its second copy. */
+  readonly strict?: boolean;
+  /** Undefined if the operator has not decided. Replication is then not encrypted. */
+  readonly encrypt?: boolean;
+}
+
+export interface VolumeSettings extends VolumeProtection {
   /** The DRBD resource is `systole-NAME`. */
   readonly name: string;
   /** Absolute paths without colons. */
@@ -57,7 +65,7 @@ export const volumeParameters = (volume: VolumeSettings): Readonly<Record<string
   size: String(volume.sizeMib),
   minor: String(volume.minor),
   port: String(volume.port),
-  ...defined({ secret: volume.secret }),
+  ...defined({ secret: volume.secret, strict: volume.strict?.toString(), encrypt: volume.encrypt?.toString() }),
   copies: volume.copies.map(({ node, address, id, disk }) => [node, address, id, disk].join(',')).join(' '),
 });
 
@@ -72,6 +80,7 @@ export function volumeOf(resource: Resource): Volume | undefined {
   const values = unconditionalValues(resource.member.parameters);
   const list = (name: string, separator: string): readonly string[] =>
     (values.get(name) ?? '').split(separator).filter((one) => one !== '');
+  const flag = (name: string): boolean | undefined => parseBoolean(values.get(name) ?? '');
   return {
     clone: resource.id,
     primitive: resource.member.id,
@@ -80,7 +89,7 @@ export function volumeOf(resource: Resource): Volume | undefined {
     sizeMib: Number(values.get('size')),
     minor: Number(values.get('minor')),
     port: Number(values.get('port')),
-    ...defined({ secret: values.get('secret') }),
+    ...defined({ secret: values.get('secret'), strict: flag('strict'), encrypt: flag('encrypt') }),
     copies: list('copies', ' ').map(parseCopy),
   };
 }
@@ -109,6 +118,13 @@ export function soleCopyOf({ constraints }: Configuration, { name }: Pick<Volume
   const record = constraints.find(({ id }) => id === soleCopyId(name));
   const expression = record?.kind === 'location' ? record.rules[0]?.expressions[0] : undefined;
   return expression?.type === 'attribute' ? expression.value : undefined;
+}
+
+/** When the other copy was last in sync, in milliseconds since 1970. The agent notes it in the ID of the record's rule. */
+export function soleCopySince({ constraints }: Configuration, { name }: Pick<Volume, 'name'>): number | undefined {
+  const record = constraints.find(({ id }) => id === soleCopyId(name));
+  const seconds = /-since-(\d{1,11})$/u.exec((record?.kind === 'location' && record.rules[0]?.id) || '')?.[1];
+  return seconds === undefined ? undefined : Number(seconds) * 1000;
 }
 
 /**

@@ -21,6 +21,8 @@ export interface Replication {
     readonly service: string;
     readonly peer: string;
     readonly soleCopy?: 'self' | 'peer';
+    /** With `soleCopy`: when both copies were last in sync, in milliseconds since 1970. */
+    readonly soleSince?: number;
     /** The last complete comparison of the two copies. */
     readonly verified?: Verification;
   };
@@ -53,7 +55,9 @@ export function parseReplication(value: string | undefined): Replication | undef
 type VolumeCode =
   | 'cannot-attach'
   | 'disk-failed'
+  | 'disk-hung'
   | 'disk-missing'
+  | 'encrypted'
   | 'incomplete'
   | 'not-promotable'
   | 'local-error'

@@ -21,6 +21,10 @@ export const addOptions = [
     'repeatable',
   ],
   ['--data-from NODE', 'the node that has the data for --data or --local-data, if several nodes have some'],
+  ['--encrypt', 'encrypt the replication of the volume with IPsec (the default for a new volume)'],
+  ['--no-encrypt', 'declare that the network is trusted, so that replication need not be encrypted'],
+  ['--strict', 'never write to the volume without its second copy: while that is unavailable, writes wait'],
+  ['--no-strict', 'continue with one copy if the other is lost (the default)'],
   [
     '--fast-failover DELAY',
     'with a replicated volume: kill the service on a node that is paused or cut off for this long (at least 500ms), and fail over without waiting for fencing',
@@ -67,4 +71,8 @@ export const deployOptions = [
     '--min-uptime DURATION',
     'how long a restarted instance must stay healthy before the next one is restarted (default: 5s, or the monitor interval plus 3s)',
   ],
+] as const;
+
+export const verifyOptions = [
+  ['--source NODE', 'the node whose copy is correct: if the copies differ, repair the other one'],
 ] as const;

@@ -2,7 +2,7 @@
 import { any, type Level, one, optional } from '../interpreter/command-tree.ts';
 import { logOptions } from '../options/resource-logs.ts';
 import { reloadOptions } from '../options/service-reload.ts';
-import { addOptions, deployOptions, setOptions } from '../options/service.ts';
+import { addOptions, deployOptions, setOptions, verifyOptions } from '../options/service.ts';
 
 export const service: Level = {
   word: 'service',
@@ -110,16 +110,20 @@ export const service: Level = {
     },
     {
       word: 'verify',
-      summary: "compare the two copies of a service's replicated volume, and repair the standby's",
+      summary: "compare the two copies of a service's replicated volume",
       safety: 'harmless',
       needsCluster: true,
+      usage: ['NAME [--source NODE]'],
       details:
-        'The service keeps running. Both disks are read completely, and only checksums cross the network. Blocks that differ are ' +
-        'copied from the primary, and the service cannot fail over until that has finished. The same comparison runs by itself ' +
-        'once a week, at a lower speed.',
-      examples: ['systole service verify wiki'],
-      arguments: [one('NAME', 'resource')],
-      run: async (context, [name = '']) => (await import('../commands/service/volume-verify.ts')).verify(context, name),
+        'The service keeps running. Both disks are read completely, and only checksums cross the network. If blocks differ, ' +
+        'each node keeps its version of them, and the command names their files and fails. With --source, it then copies them ' +
+        'from that node, which must be running the service, and compares them again. The comparison also runs by itself once a ' +
+        'week, at a lower speed.',
+      options: verifyOptions,
+      examples: ['systole service verify wiki', 'systole service verify wiki --source n2'],
+      arguments: [one('NAME', 'resource'), any('OPTION', 'text')],
+      isRaw: true,
+      run: async (context, args) => (await import('../commands/service/volume-verify.ts')).verify(context, args),
     },
     {
       word: 'replace-disk',

@@ -1,7 +1,7 @@
 /** Replicas that are not in sync: their findings, and the services that have no other current copy than the primary. */
 import type { ResourceRow, StatusFinding, StatusReport } from '@systole/api';
 import { describeLag } from '@systole/api/resource-rows';
-import type { Replication } from '@systole/cib';
+import { keptBlocksDirectory, type Replication } from '@systole/cib';
 import { defined, sh } from '@systole/kernel';
 import { isKnownToRun, serviceNameOf } from '@systole/pe/services';
 import { isSteady } from './running.ts';
@@ -226,7 +226,7 @@ export const repairedCopyNotes = ({ resources }: Pick<StatusReport, 'resources'>
       code: 'replica.differed',
       level: 'note',
       text: `the last comparison of ${service}'s copies found ${verified.repairedBytes / 1024} KiB that differed`,
-      advice: `the standby is repaired automatically. Check both disks for errors (journalctl -k), and then run: ${sh`systole service verify ${service}`}`,
+      advice: `they have been repaired. Both nodes keep their previous versions in ${keptBlocksDirectory(service)}. Check both disks for errors (journalctl -k); to clear this note, run: ${sh`systole service verify ${service}`}`,
       about: { resource: serviceNameOf(row) },
       cures: [],
     };

@@ -36,6 +36,7 @@ export function surveyStorage({ directories, disks, findsSpares }: StorageSurvey
         isInstalled(program) ? [] : `the package ${name} is not installed`,
       ),
     ],
+    encryption: testEncryption(),
     disks: disks.map((path) => inspectDisk(path, files)),
     spares: findsSpares === true ? spareDisks(files) : [],
     attached: attachedDisks(),
@@ -45,6 +46,14 @@ export function surveyStorage({ directories, disks, findsSpares }: StorageSurvey
     users: accountsIn('passwd'),
     groups: accountsIn('group'),
   };
+}
+
+/** Adds a key like those of the agent's `encryption.sh`, in a network namespace that disappears with the command. */
+function testEncryption(): NonNullable<StorageSurvey['encryption']> {
+  const key = `0x${'0'.repeat(64)}`;
+  const state = `src 127.0.0.1 dst 127.0.0.2 proto esp spi 256 mode transport replay-window 1024 flag esn enc cbc(aes) ${key} auth-trunc hmac(sha256) ${key} 128`;
+  const { isOk, message } = attempt('unshare', '--net', 'ip', 'xfrm', 'state', 'add', ...state.split(' '));
+  return isOk ? {} : { problem: message };
 }
 
 const accountsIn = (database: AccountDatabase): Readonly<Record<string, number>> =>

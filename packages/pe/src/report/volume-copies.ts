@@ -5,6 +5,7 @@ import {
   type Replication,
   servicesOfConfiguration,
   soleCopyOf,
+  soleCopySince,
   type Verification,
   verifiedAttribute,
   type Volume,
@@ -15,6 +16,7 @@ import { defined } from '@systole/kernel';
 export interface ServiceVolume extends Volume {
   readonly service: string;
   readonly soleCopy: string | undefined;
+  readonly soleSince: number | undefined;
 }
 
 /** By the ID of the primitive. */
@@ -23,7 +25,17 @@ export const serviceVolumes = (configuration: Configuration): ReadonlyMap<string
     (volumesOf(configuration).length === 0 ? [] : servicesOfConfiguration(configuration)).flatMap(({ name, volume }) =>
       volume === undefined
         ? []
-        : [[volume.primitive, { ...volume, service: name, soleCopy: soleCopyOf(configuration, volume) }] as const],
+        : [
+            [
+              volume.primitive,
+              {
+                ...volume,
+                service: name,
+                soleCopy: soleCopyOf(configuration, volume),
+                soleSince: soleCopySince(configuration, volume),
+              },
+            ] as const,
+          ],
     ),
   );
 
@@ -38,7 +50,7 @@ export const lastVerification = (
 
 /** A primary can be out of sync too: without a current disk of its own, it reads and writes through its peer. */
 export function volumeCopyState(
-  { service, copies, soleCopy }: ServiceVolume,
+  { service, copies, soleCopy, soleSince }: ServiceVolume,
   node: string,
   verified: Verification | undefined,
   reported: Replication = { state: 'in-sync' },
@@ -48,7 +60,7 @@ export function volumeCopyState(
     service,
     peer,
     ...(soleCopy !== undefined && { soleCopy: soleCopy === node ? 'self' : 'peer' }),
-    ...defined({ verified }),
+    ...defined({ soleSince, verified }),
   };
   return reported.state === 'in-sync' && (soleCopy ?? node) !== node
     ? { state: 'catching-up', cause: `outdated until ${soleCopy} has resynchronized it`, volume }

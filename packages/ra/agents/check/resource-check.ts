@@ -12,7 +12,7 @@ import { perform } from '../../checks/perform.ts';
 import { killPrograms, runProgram } from '../../checks/program.ts';
 import { timeoutIn } from '../../checks/reasons.ts';
 import { bad, type CheckResult, good } from '../../checks/result.ts';
-import { observeWritePause } from './write-pause.ts';
+import { isAwaitingSecondCopy, observeWritePause } from './write-pause.ts';
 
 const codes: typeof checkExitCode = { failed: 100, exited: 101, confirmed: 102, degraded: 103 };
 /** The OCF exit codes of a running resource: plain or promoted, and their degraded forms. */
@@ -108,6 +108,8 @@ async function checkOnce(): Promise<void> {
   const attempts = isSlow ? [first, attempt(halfMs)] : [first];
   if ((await Promise.race(attempts)).ok || (await Promise.all(attempts)).some(({ ok }) => ok)) return;
   if (isReloading()) exit(codes.degraded, `a reload is in progress: ${explained(await first, timeoutMs)}`);
+  if (hasTimedOut(await first) && isAwaitingSecondCopy())
+    exit(codes.degraded, `a strict volume is waiting for its second copy: ${explained(await first, timeoutMs)}`);
   const mayRepeat = hasTimedOut(await first) && performance.now() < writePauseMaxMs && leftMs() > pauseMaxMs;
   if (mayRepeat && (await wasWritePaused)) return checkOnce();
   markHung(job.confirmsHang === true && hasTimedOut(await first));

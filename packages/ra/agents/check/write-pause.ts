@@ -44,3 +44,7 @@ export async function observeWritePause(periodMs: number): Promise<boolean> {
   await sleep(periodMs / 4);
   return isWritePaused(before, sample());
 }
+
+/** Whether a strict volume on this node is holding its writes until its second copy returns. The volume's agent creates the file. */
+export const isAwaitingSecondCopy = (stateDirectory = process.env['HA_RSCTMP'] ?? '/run/resource-agents'): boolean =>
+  globSync('volume-*/awaiting-peer', { cwd: stateDirectory }).length > 0;

@@ -5,7 +5,12 @@
 recent_writes_file=/var/lib/drbd/systole-$name.recent
 # The copy's ID, when the schedule began, and the time and the repaired KiB of the last complete comparison.
 verified_file=/var/lib/drbd/systole-$name.verified
-# A command sets it to "requested". It then becomes "running PERCENT", and "finished REPAIRED_KIB" or "failed REASON".
+# It exists from a takeover until the whole volume has been compared with the former primary.
+crashed_peer_file=/var/lib/drbd/systole-$name.takeover
+# The size of a repair in KiB, and then its ranges. It exists until they have been compared again.
+repaired_file=/var/lib/drbd/systole-$name.repaired
+# A command sets it to "requested", or to "repair" if this copy is the source. It then becomes "running PERCENT", perhaps
+# "repairing KIB", and finally "finished REPAIRED_KIB", "differs KIB" or "failed REASON".
 verify_attribute=volume-verify-$primitive
 verified_attribute=volume-verified-$primitive
 
@@ -32,6 +37,12 @@ save_recent_writes() {
 distrust_peer_if_forced() {
 	[ "$rule_id" = "$record_id-forced" ] || return 0
 	dd if=/dev/zero bs=4096 count=1 status=none >>"$recent_writes_file" && sync -d "$recent_writes_file" "${recent_writes_file%/*}"
+}
+
+# The survivor of a crashed primary has no activity log of the last writes, so only a complete comparison finds a very recent snapshot.
+note_crashed_peer() {
+	[ "$holder $peer_disk" = 'none DUnknown' ] || return 0
+	true >"$crashed_peer_file" && sync -d "${crashed_peer_file%/*}"
 }
 
 # Prints the ranges of the saved activity logs as "FIRST_MIB END_MIB". It prints the whole volume if a log is blank or damaged.
@@ -90,19 +101,46 @@ compare_ranges() {
 	done
 }
 
+# note_verification [REPAIRED_KIB]: without a size, the copies still differ, and only the schedule advances.
+note_verification() {
+	recall_verification
+	now_s=$(date +%s)
+	[ -z "$1" ] || verified_s=$now_s repaired_kib=$1
+	echo "$own_id $now_s $verified_s $repaired_kib" >"$verified_file" && sync -d "$verified_file"
+	rm -f "$crashed_peer_file"
+	publish_verification
+}
+
+# finish_verification REPAIRED_KIB
+finish_verification() {
+	note_verification "$1"
+	[ ! -e "$runtime/chosen" ] || { dismiss_differences; forget chosen; }
+	report_verification finished "$1"
+}
+
 confirm_peer() {
-	[ ! -e "$runtime/undisturbed" ] || rm -f "$recent_writes_file"
+	[ -e "$runtime/undisturbed" ] || return 0
+	! read -r overwritten_kib 2>/dev/null <"$repaired_file" || finish_verification "$overwritten_kib"
+	rm -f "$recent_writes_file" "$repaired_file"
+}
+
+list_unconfirmed_ranges() {
+	[ ! -e "$repaired_file" ] || tail -n +2 "$repaired_file"
+	list_recent_ranges "$device_mib"
 }
 
 # A copy that lacks one of the last writes before it left may lack any of them.
 compare_recent_writes() {
-	if ! { set_verify_algorithm && list_recent_ranges "$device_mib" | compare_ranges; }; then
-		is_undisturbed || return
-		warn "the copy on $peer could not be confirmed to have the last writes before it left, as after restoring a snapshot; it will be copied again"
-		attempt "resynchronize $peer" peer_command invalidate-remote || return
-		rm -f "$recent_writes_file"
+	if [ "$unsynced_kib" = 0 ] && set_verify_algorithm && list_unconfirmed_ranges | compare_ranges; then
+		with_record_lock confirm_peer
+	elif ! is_undisturbed; then
+		return 1
+	elif [ "$unsynced_kib" != 0 ]; then
+		compare_volume
+	else
+		warn "the copy on $peer cannot be compared with this one; it will be copied again"
+		attempt "resynchronize $peer" peer_command invalidate-remote && rm -f "$recent_writes_file" "$repaired_file"
 	fi
-	with_record_lock confirm_peer
 }
 
 report_verification() {
@@ -114,20 +152,28 @@ compare_chunks() {
 	while [ $first_mib -lt $device_mib ]; do
 		percent=$((100 * first_mib / device_mib))
 		[ $percent = "$reported_percent" ] || { report_verification running $percent && reported_percent=$percent; }
-		[ $first_mib = 0 ] || [ "$comparison" = requested ] || [ "$unsynced_kib" != 0 ] || sleep $chunk_pause_s
+		[ $first_mib = 0 ] || [ "$comparison" != scheduled ] || sleep $chunk_pause_s
 		compare_range $first_mib $((first_mib + chunk_mib)) || return
 		first_mib=$((first_mib + chunk_mib))
 	done
 }
 
-# The monitor repairs the differences when this process has exited.
+conclude_comparison() {
+	if [ "$unsynced_kib" = 0 ]; then
+		finish_verification 0
+	elif [ "$comparison" = recent ] || [ "$comparison" = repair ] || [ -n "$peer_crashed" ]; then
+		# The monitor repairs them, when both nodes have kept their versions.
+		echo "$unsynced_kib" >"$runtime/source"
+		report_verification repairing "$unsynced_kib"
+	else
+		note_verification
+		report_verification differs "$unsynced_kib"
+	fi
+}
+
 compare_volume() {
 	if set_verify_algorithm && compare_chunks; then
-		[ "$unsynced_kib" = 0 ] || { warn "$unsynced_kib KiB differ on $peer, and will be copied again" && step_claim; }
-		now_s=$(date +%s)
-		echo "$own_id $now_s $now_s $unsynced_kib" >"$verified_file" && sync -d "$verified_file"
-		publish_verification
-		report_verification finished "$unsynced_kib"
+		conclude_comparison
 	elif is_undisturbed; then
 		report_verification "failed ${output%%"$newline"*}"
 	else
@@ -143,14 +189,15 @@ agent_compare() {
 	if [ "$comparison" = recent ]; then compare_recent_writes; else compare_volume; fi
 }
 
-# start_comparison recent|requested|scheduled
+# start_comparison recent|requested|repair|scheduled
 start_comparison() {
 	: >"$runtime/compare.log"
 	start_background "$runtime/compare.pid" "$runtime/compare.log" env VOLUME_COMPARISON="$1" "$agent_directory/volume" compare
 }
 
-# Only a primary may decide that its peer is the one that differs.
+# A copy that is no longer the primary must not overwrite its peer.
 stop_comparison() {
+	forget source chosen
 	[ -n "$comparing" ] || return 0
 	comparing=''
 	stop_background "$runtime/compare.pid"
@@ -161,9 +208,23 @@ step_confirm() {
 	start_comparison recent
 }
 
-# DRBD copies the blocks that differ when it connects again.
+# Prints the differing blocks as ranges of "FIRST_MIB END_MIB".
+list_differing_ranges() {
+	read -r incident <"$runtime/incident" && awk -v gap=$((extent_gap * extent_mib)) '
+		end && int($1 / 256) - end > gap { print first, end; end = 0 }
+		{ if (!end) first = int($1 / 256); end = int(($1 + $2 + 255) / 256) }
+		END { if (end) print first, end }' "$incident/blocks"
+}
+
+# The record stays until the confirm step has compared these blocks again. If DRBD has not copied them, it is made to copy everything.
 step_repair() {
-	administer disconnect
+	is_repeated=''
+	[ ! -e "$repaired_file" ] || is_repeated=yes
+	ranges=$(list_differing_ranges) && save_recent_writes && step_claim &&
+		printf '%s\n' "$unsynced_kib" "$ranges" >"$repaired_file" && sync -d "$repaired_file" "$recent_writes_file" || return
+	forget source
+	warn "overwriting $unsynced_kib KiB on $peer; both nodes have kept their versions in $kept_directory"
+	if [ -n "$is_repeated" ]; then peer_command invalidate-remote; else resynchronize_marked_blocks; fi
 }
 
 # Sets `scheduled_s`, `verified_s` and `repaired_kib`. They are empty if the file is from another disk.
@@ -192,12 +253,17 @@ is_comparison_due() {
 	[ $((now_s - scheduled_s)) -ge $((verify_interval_days * 86400)) ]
 }
 
+is_takeover_unverified() {
+	[ -n "$peer_crashed" ] && is_due takeover $schedule_interval_ms
+}
+
 # Starts a complete comparison if one has been requested or is due.
 schedule_comparison() {
 	may_verify && is_due request $request_interval_ms && query_attribute "$verify_attribute" "$self" || return 0
 	case $value in
-	requested) start_comparison requested ;;
-	running*) report_verification "failed the comparison was interrupted" ;;
-	*) ! is_comparison_due || start_comparison scheduled ;;
+	requested) forget chosen && start_comparison requested ;;
+	repair) : >"$runtime/chosen" && start_comparison repair ;;
+	running* | repairing*) forget chosen && report_verification "failed the comparison was interrupted" ;;
+	*) ! { is_takeover_unverified || is_comparison_due; } || start_comparison scheduled ;;
 	esac
 }

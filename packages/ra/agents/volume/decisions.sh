@@ -14,13 +14,26 @@
 #   peer_stale        set from a claim or a disconnect until a resynchronization begins, or this disk is seen in sync with the peer's
 #   comparing         set while a comparison is running
 #   verdict           what judge_copy has decided, or empty
+#   source_kib        how much a complete comparison has found to differ, if this copy is known to be the right one
+#   both_kept         set if both nodes have kept their versions of the differing blocks
+#   peer_crashed      set from a takeover until the whole volume has been compared
+#   strict            set if the volume requires two copies
+#   exposed           set if the link must be encrypted, but the kernel would not enforce that
+#   stalled_ms        how long requests have been waiting for the disk, without any of them completing
+#   answered_ms       how long the peer's disk has been known to respond during that stall
+
+stall_report_ms=15000
+# Longer than a SCSI command's timeout, or the change to another path of a SAN.
+stall_limit_ms=60000
+# Disks that have stalled together do not recover at the same moment.
+stall_lead_ms=20000
 
 is_connected() {
 	[ "$connection" = Connected ]
 }
 
 peer_is_current() {
-	[ "$replication $peer_disk" = 'Established UpToDate' ] && [ "$unsynced_kib" = 0 ]
+	[ "$replication $peer_disk" = 'Established UpToDate' ]
 }
 
 # DRBD calls an outdated peer UpToDate if the source's disk fails just before their resynchronization begins.
@@ -34,9 +47,46 @@ must_correct_peer_stale() {
 	if [ -n "$peer_stale" ]; then peer_is_current; else [ "$role $suspended" = 'Primary no' ] && ! is_connected; fi
 }
 
-# A comparison has found blocks that differ.
+# A comparison has found blocks that differ. That does not show which copy is wrong, so either may still be the primary.
 peer_differs() {
-	[ "$disk $replication $peer_disk" = 'UpToDate Established UpToDate' ] && [ "$unsynced_kib" != 0 ]
+	[ "$disk" = UpToDate ] && peer_is_current && [ "$unsynced_kib" != 0 ]
+}
+
+# A copy that has just returned, or whose node has crashed as the primary, may be a snapshot.
+is_difference_unexplained() {
+	[ "$role $holder $peer_crashed" = 'Primary none ' ]
+}
+
+is_source_of_repair() {
+	peer_differs && [ "$source_kib" = "$unsynced_kib" ] && { [ "$holder" = self ] || [ "$role $holder" = 'Primary none' ]; }
+}
+
+# During a resynchronization, each new write also reaches both disks.
+has_second_copy() {
+	case $replication:$peer_disk in Established:UpToDate | WFBitMapS:* | SyncSource:* | PausedSyncS:*) return 0 ;; *) return 1 ;; esac
+}
+
+may_write() {
+	[ -z "$strict" ] || has_second_copy
+}
+
+is_awaiting_second_copy() {
+	[ "$role" = Primary ] && [ "$suspended" != no ] && ! may_write
+}
+
+# DRBD holds its requests while it is suspended. `is_testing` is set while the agent's own request is outstanding.
+is_waiting_for_disk() {
+	has_disk && { [ -n "$is_testing" ] || { [ "$suspended" = no ] && [ "$pending_requests" != 0 ]; }; }
+}
+
+is_disk_hung() {
+	[ "$stalled_ms" -ge $stall_report_ms ]
+}
+
+# Giving up the disk may get this node fenced, so the peer must be able to do better.
+must_abandon_disk() {
+	[ "$stalled_ms" -ge $stall_limit_ms ] && [ "$answered_ms" -ge $stall_lead_ms ] &&
+		[ "$role $holder $strict" = 'Primary none ' ] && peer_is_current
 }
 
 peer_is_behind() {
@@ -57,6 +107,8 @@ has_current_data() {
 
 may_be_primary() {
 	! has_only_stale_peer || return 1
+	! must_abandon_disk || return 1
+	[ "$role" = Primary ] || may_write || return 1
 	# A primary whose disk has failed continues on the peer's disk, until the peer may take over.
 	if [ "$role $holder" = 'Primary self' ] && peer_is_current; then return 0; fi
 	if [ -n "$replaced" ] && [ "$holder" = none ] && peer_is_current; then return 1; fi
@@ -70,11 +122,11 @@ must_claim_for_promotion() {
 
 # A primary without a disk has nothing to compare, and must be able to hand over.
 must_confirm_peer() {
-	[ -n "$unconfirmed" ] && [ "$holder $disk" = 'self UpToDate' ]
+	{ [ -n "$unconfirmed" ] || peer_differs; } && [ "$holder $disk" = 'self UpToDate' ]
 }
 
 may_verify() {
-	[ "$role $disk $holder $comparing" = 'Primary UpToDate none ' ] && peer_is_current
+	[ "$role $disk $holder $comparing" = 'Primary UpToDate none ' ] && peer_is_current && ! is_source_of_repair
 }
 
 may_release() {
@@ -113,8 +165,14 @@ is_complete() {
 # Sets `step` to what the monitor does next, or to nothing.
 choose_step() {
 	step=''
-	if may_release; then
+	if [ -n "$exposed" ] && [ "$connection" != StandAlone ]; then
+		step=disconnect
+	elif [ "$role $suspended" = 'Primary user' ] && has_second_copy; then
+		step=resume
+	elif may_release; then
 		step=release
+	elif is_source_of_repair; then
+		[ -n "$comparing" ] || [ -z "$both_kept" ] || step=repair
 	elif must_confirm_peer && peer_is_current; then
 		[ -n "$comparing" ] || step=confirm
 	elif [ "$role" = Primary ]; then
@@ -122,17 +180,18 @@ choose_step() {
 	else
 		choose_secondary_step
 	fi
+	case $exposed:$step in yes:connect*) step='' ;; esac
 }
 
 choose_primary_step() {
 	if has_only_stale_peer && peer_is_current; then step=disconnect; fi
 	has_current_data || return 0
-	if [ "$suspended" != no ] && ! is_connected; then
+	if [ "$suspended" = no ] && ! may_write; then
+		step=suspend
+	elif [ "$suspended" != no ] && ! is_connected && may_write; then
 		step=claim_and_resume
 	elif { [ "$holder" = none ] || [ -n "$shared_position" ]; } && ! peer_is_current; then
 		step=claim
-	elif peer_differs; then
-		[ -n "$comparing" ] || step=repair
 	elif [ "$connection" = StandAlone ]; then
 		step=connect
 	elif peer_is_current; then
@@ -154,6 +213,27 @@ choose_secondary_step() {
 	elif [ "$connection $verdict" = 'StandAlone connect' ]; then
 		step=connect
 		[ "$holder" != peer ] || step=connect_discarding
+	fi
+}
+
+# Sets `key_step` to the next step towards the same keys on both nodes, or to nothing. It uses these facts:
+#   nonce, key_id             this node's random number, and the ID of the keys that follow from it and the peer's, if that is known
+#   is_key_used               set if those keys have been added before, and have been replaced since
+#   inbound_id, outbound_id   the newest key with which this node can receive, and the one with which it sends
+#   peer_inbound_id, peer_outbound_id, has_old_keys
+choose_key_step() {
+	key_step=''
+	if [ -z "$nonce" ] || [ -n "$is_key_used" ]; then
+		key_step=renew
+	elif [ -z "$key_id" ]; then
+		return
+	elif [ "$inbound_id" != "$key_id" ]; then
+		key_step=receive
+	elif [ "$outbound_id" != "$key_id" ]; then
+		# A working link changes its key only when the peer can receive with the new one.
+		{ is_connected && [ -n "$outbound_id" ] && [ "$peer_inbound_id" != "$key_id" ]; } || key_step=send
+	elif [ -n "$has_old_keys" ] && { [ "$peer_outbound_id" = "$key_id" ] || ! is_connected; }; then
+		key_step=retire
 	fi
 }
 
@@ -301,6 +381,9 @@ describe_copy() {
 	if ! has_disk; then
 		cause='the disk has failed' codes='disk-failed'
 		[ -z "$disk_problem" ] || cause=$disk_problem codes=${disk_code:-}
+	elif is_disk_hung; then
+		cause='the disk does not respond' codes=disk-hung
+		[ "$disk" != Inconsistent ] || codes=incomplete,$codes
 	elif [ "$role" = Primary ]; then
 		state=''
 	elif ! is_connected; then

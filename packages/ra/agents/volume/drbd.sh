@@ -41,7 +41,7 @@ warn() {
 # Sets DRBD's facts for decisions.sh, and `is_up`. Fails if the state cannot be read.
 read_state() {
 	is_up='' role=Secondary disk=Diskless connection=StandAlone replication=Off peer_role=Unknown peer_disk=DUnknown
-	suspended=no size_kib=0 unsynced_kib=0 written_kib=0 verifying=''
+	suspended=no size_kib=0 unsynced_kib=0 written_kib=0 read_kib=0 pending_requests=0 verifying=''
 	recall_proof
 	[ -e /proc/drbd ] || return 0
 	[ -d "$runtime" ] || command -v drbdsetup >/dev/null || return 0
@@ -57,6 +57,8 @@ read_state() {
 		device/disk:*) disk=${word#*:} ;;
 		device/size:*) size_kib=${word#*:} ;;
 		device/written:*) written_kib=${word#*:} ;;
+		device/read:*) read_kib=${word#*:} ;;
+		device/lower-pending:*) pending_requests=${word#*:} ;;
 		peer-device/replication:Verify?) replication=Established verifying=yes ;;
 		peer-device/replication:*) replication=${word#*:} ;;
 		peer-device/peer-disk:*) peer_disk=${word#*:} ;;
@@ -129,6 +131,11 @@ clear_verify_algorithm() {
 	{ is_drbd8 && [ "$connection" = StandAlone ]; } || administer net-options --verify-alg=
 }
 
+# Makes DRBD copy the blocks that a verification has marked. DRBD 8.4 does so when the monitor has connected it again.
+resynchronize_marked_blocks() {
+	if is_drbd8; then administer disconnect ${strict:+--force}; else peer_command invalidate-remote --reset-bitmap=no; fi
+}
+
 # start_verification FIRST_MIB END_MIB
 start_verification() {
 	peer_command verify --start="$(($1 * 2048))s" --stop="$(($2 * 2048))s"
@@ -197,7 +204,7 @@ write_configuration() {
 # The kernel starts the handlers with an almost empty environment.
 write_handler_environment() {
 	printf "export %s='%s'\n" OCF_RESKEY_name "$name" OCF_RESKEY_CRM_meta_on_node "$self" OCF_RESOURCE_INSTANCE "$instance" \
-		OCF_RESKEY_copies "$OCF_RESKEY_copies" OCF_RESKEY_minor "$minor" PATH "$PATH" \
+		OCF_RESKEY_copies "$OCF_RESKEY_copies" OCF_RESKEY_minor "$minor" OCF_RESKEY_strict "$strict" PATH "$PATH" \
 		HA_RSCTMP "$state_dir" SYSTOLE_SOCKET "$SYSTOLE_SOCKET" SYSTOLE_NODE "$SYSTOLE_NODE" >"$runtime/environment"
 }
 

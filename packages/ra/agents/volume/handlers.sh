@@ -20,14 +20,15 @@ claim_for_writes() {
 }
 
 claim_for_resync() {
-	forget undisturbed
+	forget undisturbed source
 	read_record && read_state_in_handler && [ -z "$unproven" ] || return
 	disk=UpToDate
 	write_claim
 }
 
-# Runs before a primary writes without its peer. Writes stay suspended unless it succeeds.
+# Runs before a primary writes without its peer. Writes stay suspended unless it succeeds, or until the peer has reconnected.
 agent_fence_peer() {
+	[ -z "$strict" ] || true >"$runtime/awaiting-peer"
 	read_clock
 	deadline_ms=$((now_ms + claim_wait_ms))
 	until with_record_lock claim_for_writes; do
@@ -36,6 +37,7 @@ agent_fence_peer() {
 		[ "$now_ms" -lt "$deadline_ms" ] || decline "writes stay suspended: the cluster cannot record the only current copy; check its quorum"
 		sleep 0.3
 	done
+	[ -z "$strict" ] || decline "writes wait for $peer, because the volume is strict"
 	return $peer_outdated
 }
 

@@ -45,13 +45,23 @@ DISK does not have it, the node's other disks are searched.</longdesc>
 </parameter>
 <parameter name="secret" reloadable="1">
 <longdesc lang="en">The shared secret with which the nodes authenticate each other: up to 63 letters, digits and the characters +/=_-.
-By default, it is derived from the cluster key, and is not in the configuration. Replication is not encrypted.</longdesc>
+By default, it is derived from the cluster key, and is not in the configuration.</longdesc>
 <shortdesc lang="en">shared secret</shortdesc>
 <content type="string"/>
 </parameter>
+<parameter name="encrypt" reloadable="1">
+<longdesc lang="en">Whether replication is encrypted, with IPsec (ESP) and keys that are derived from the cluster key. Without this
+parameter it is not, and the status warns of that.</longdesc>
+<shortdesc lang="en">encrypt the replication</shortdesc>
+<content type="boolean"/>
+</parameter>
+<parameter name="strict" reloadable="1">
+<longdesc lang="en">Never write without the peer. While it is unavailable, writes wait, and no copy is promoted.</longdesc>
+<shortdesc lang="en">require two copies</shortdesc>
+<content type="boolean" default="false"/>
+</parameter>
 <parameter name="verify_interval" reloadable="1">
-<longdesc lang="en">The number of days after which the copies are compared in the background, and the standby is repaired if they
-differ. 0 disables this.</longdesc>
+<longdesc lang="en">The number of days after which the copies are compared in the background. 0 disables this.</longdesc>
 <shortdesc lang="en">days between comparisons of the copies</shortdesc>
 <content type="integer" default="7"/>
 </parameter>

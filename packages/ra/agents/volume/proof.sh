@@ -7,7 +7,9 @@ rollback_attribute=volume-rollback-$primitive
 
 # Sets the facts that the monitors keep in files, where the handlers can read them too.
 recall_proof() {
-	unproven='' continued_alone='' shared_position='' unconfirmed='' comparing='' peer_stale=''
+	unproven='' continued_alone='' shared_position='' unconfirmed='' comparing='' peer_stale='' source_kib='' peer_crashed=''
+	read -r source_kib 2>/dev/null <"$runtime/source"
+	[ ! -e "$crashed_peer_file" ] || peer_crashed=yes
 	[ ! -e "$runtime/peer-stale" ] || peer_stale=yes
 	[ ! -e "$runtime/unproven" ] || unproven=yes
 	[ ! -e "$runtime/continued-alone" ] || continued_alone=yes
@@ -109,7 +111,7 @@ assess_copy() {
 		publish_report
 		return
 	fi
-	[ ! -e "$runtime/was-connected" ] || { clear_verify_algorithm; forget was-connected; }
+	[ ! -e "$runtime/was-connected" ] || { clear_verify_algorithm; forget was-connected source; }
 	! has_disk || read_generations
 	if ! has_disk; then
 		publish_report

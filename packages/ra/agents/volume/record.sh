@@ -11,15 +11,16 @@ cib() {
 	OCF_RESOURCE_INSTANCE='' cibadmin "$@" 9>&-
 }
 
-# Sets `holder`, `forced`, `witness` and `rule_id`. Fails if the daemon does not respond.
+# Sets `holder`, `forced`, `witness`, `alone_since` and `rule_id`. Fails if the daemon does not respond.
 read_record() {
-	holder=none forced='' witness='' rule_id=''
+	holder=none forced='' witness='' rule_id='' alone_since=''
 	record=$(cib --query --xpath "//rsc_location[@id='$record_id']/rule" 2>/dev/null) || { [ $? = 105 ] && return; } || return 1
 	rule_id=${record#* id=\"} rule_id=${rule_id%%\"*} holder=peer
 	case $record in *" value=\"$self\""*) holder=self ;; esac
 	case $rule_id in "$record_id"-forced* | "$record_id-created") forced=yes ;; esac
 	case $record in *"$record_id-node-at-"*) witness=${record#*"$record_id-node-at-"} witness=${witness%%\"*} ;; esac
 	is_number "$witness" || witness=''
+	case ${rule_id#"$record_id"} in *-since-*) alone_since=${rule_id##*-since-} ;; esac
 }
 
 own_rule() {
@@ -72,7 +73,8 @@ write_rule() {
 	read -r nonce </proc/sys/kernel/random/uuid
 	# An operator's decision must survive until DRBD considers the copy UpToDate.
 	[ -z "$forced" ] || [ "$disk" = UpToDate ] || nonce=forced$nonce
-	rule="<rule id=\"$record_id-${nonce%%-*}\" role=\"Promoted\" score=\"-INFINITY\">"
+	[ "$holder" != none ] || alone_since=$(date +%s)
+	rule="<rule id=\"$record_id-${nonce%%-*}${alone_since:+-since-$alone_since}\" role=\"Promoted\" score=\"-INFINITY\">"
 	rule="$rule<expression id=\"$record_id-node${witness:+-at-$witness}\" attribute=\"#uname\" operation=\"ne\" value=\"$1\"/></rule>"
 	case $holder in
 	self) own_rule && cib --replace --xpath "$rule_path" --xml-text "$rule" ;;

@@ -8,6 +8,9 @@ minor=$OCF_RESKEY_minor
 port=$OCF_RESKEY_port
 self=$OCF_RESKEY_CRM_meta_on_node
 primitive=${instance%%:*}
+# Any value that is not false asks for the protection.
+case $OCF_RESKEY_strict in '' | 0 | [FfNn]* | [Oo][Ff][Ff]) strict='' ;; *) strict=yes ;; esac
+case $OCF_RESKEY_encrypt in '' | 0 | [FfNn]* | [Oo][Ff][Ff]) encrypted='' ;; *) encrypted=yes ;; esac
 
 resource=systole-$name
 device=/dev/drbd$minor

@@ -2,6 +2,8 @@
 # Carries out the steps that decisions.sh chooses, and reports the result to the cluster.
 
 promotable_score=100
+# Which of the parameters encrypt and strict are in effect. The command that sets them waits for it.
+protection_attribute=volume-protection-$primitive
 # A disk that keeps failing interrupts the primary's writes each time that it reconnects.
 reattach_interval_ms=20000
 quorum_mode_interval_ms=30000
@@ -25,6 +27,7 @@ observe() {
 	[ ! -e "$runtime/disk-problem" ] || { read -r disk_problem; read -r disk_code || :; } <"$runtime/disk-problem"
 	[ ! -e "$runtime/connect-problem" ] || read -r connect_problem <"$runtime/connect-problem"
 	[ ! -e "$runtime/cloned" ] || cloned=yes
+	connect_problem=${encryption_problem:-$connect_problem}
 	read_state && note_bypass
 }
 
@@ -80,6 +83,7 @@ attach() {
 
 # A graceful disconnect marks a secondary as outdated, so the primary neither suspends its writes nor calls its handler.
 leave_primary() {
+	[ -z "$strict" ] || [ "$peer_role" != Primary ] || { administer disconnect --force; return; }
 	[ "$role $disk $peer_role" = 'Secondary UpToDate Primary' ] && peer_is_current && [ -e "$runtime/disk" ] || return 0
 	administer disconnect && with_record_lock record_peer
 }
@@ -106,6 +110,14 @@ step_claim() {
 # The handler has given up, or could not be started.
 step_claim_and_resume() {
 	with_record_lock claim && administer resume-io
+}
+
+step_suspend() {
+	administer suspend-io
+}
+
+step_resume() {
+	administer resume-io
 }
 
 step_release() {
@@ -162,7 +174,7 @@ update_configuration() {
 	configuration_for "$backing"
 	is_configuration_written || { : >"$runtime/adjust" && write_configuration; } || return
 	# Adjusting also connects, which is left to the steps.
-	[ -e "$runtime/adjust" ] && [ "$connection" != StandAlone ] || return 0
+	[ -e "$runtime/adjust" ] && [ "$connection" != StandAlone ] && [ -z "$exposed" ] || return 0
 	attempt "apply $resource_file" administer adjust && rm "$runtime/adjust" && read_state
 }
 
@@ -187,7 +199,8 @@ publish_attribute() {
 }
 
 withdraw_attributes() {
-	for attribute in "$copy_attribute" "$verify_attribute" "$verified_attribute"; do
+	for attribute in "$copy_attribute" "$verify_attribute" "$verified_attribute" "$kept_attribute" "$stall_attribute" "$key_attribute" \
+		"$protection_attribute"; do
 		attrd_updater -n "$attribute" -D >&2 || log "cannot delete the node attribute $attribute"
 	done
 	return 0
@@ -199,15 +212,22 @@ describe_unreachable_peer() {
 	Connecting:primary:*'not connected'* | Connecting:proven:*'not connected'*) ;;
 	*) forget connecting-since && return ;;
 	esac
-	codes=$codes,peer-running
+	codes=$codes,peer-running${encrypted:+,encrypted}
 	read_clock
 	read -r connecting_since 2>/dev/null <"$runtime/connecting-since" || { echo "$now_ms" >"$runtime/connecting-since" && return; }
 	[ $((now_ms - connecting_since)) -lt $unreachable_ms ] || cause="$cause, although both nodes keep trying" codes=$codes,unreachable
 }
 
+publish_protection() {
+	protection=${strict:+strict}
+	[ -z "$encrypted" ] || ! is_connected || ! has_received_data || protection="encrypt${protection:+ $protection}"
+	[ -z "$protection" ] && [ ! -e "$runtime/sent-$protection_attribute" ] || publish_attribute "$protection_attribute" "${protection:-none}"
+}
+
 publish() {
 	publish_score || log "cannot set the promotion score"
 	publish_verification
+	publish_protection
 	find_handler_problem
 	describe_copy
 	describe_unreachable_peer
@@ -238,12 +258,21 @@ advance() {
 	done
 }
 
+# A health check that times out looks for this file, and then leaves its service alone.
+note_awaited_peer() {
+	if is_awaiting_second_copy; then true >"$runtime/awaiting-peer"; else forget awaiting-peer; fi
+}
+
 converge() {
+	protect_link
+	connect_problem=${encryption_problem:-$connect_problem}
 	update_configuration
 	refresh_quorum_mode
 	note_shared_position
 	note_peer_state
+	keep_differences || log "cannot exchange the reports on the differing blocks with $peer"
 	advance || return 0
+	note_awaited_peer
 	schedule_comparison
 	publish
 }

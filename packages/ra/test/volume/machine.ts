@@ -39,6 +39,11 @@ const down = {
   sizeKib: '0',
   unsyncedKib: '0',
   writtenKib: '0',
+  /** The requests that are waiting for the disk. */
+  pendingRequests: '0',
+  /** What has been received through IPsec. */
+  encryptedBytes: '0',
+  freeRootBlocks: '1000',
   verifyAlgorithm: '',
   /** Where a verification finds a block that differs. */
   differenceAtMib: '',
@@ -66,6 +71,9 @@ const healthyCluster = {
   /** The peer's node attributes. */
   peerReport: `proven 201 ${generation}`,
   peerVerified: '',
+  peerKept: '',
+  peerStall: '',
+  peerKeys: '',
 };
 export type ClusterState = typeof healthyCluster;
 

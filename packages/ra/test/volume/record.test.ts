@@ -320,3 +320,11 @@ describe('a promotion after an expired lease', () => {
     ]);
   });
 });
+
+test('the record notes when the copies were last in sync, and later claims keep that time', () => {
+  const node = primary().set({ drbd: { ...disconnected, suspended: 'fencing' } });
+  node.handler('fence-peer');
+  expect(node.cluster.ruleId).toMatch(/-since-\d{10}$/u);
+  node.set({ cluster: recordFor('n1', 'earlier-since-77') }).handler('before-resync-source');
+  expect(node.cluster.ruleId).toMatch(/record-\d{8}-since-77$/u);
+});

@@ -1,4 +1,5 @@
 /** What an operator asks of `service add` or `service set`. */
+import type { VolumeProtection } from '@systole/cib';
 import { isIP, SocketAddress } from 'node:net';
 import type { Setting, Settings } from './settings.ts';
 
@@ -19,6 +20,7 @@ export interface ServiceRequest {
   /** The volume that the command line asks for. */
   readonly storage?: StorageRequest;
   readonly grows?: boolean;
+  readonly protection?: VolumeProtection;
 }
 
 export const diskOn = ({ disks }: StorageRequest, node: string): string | undefined =>

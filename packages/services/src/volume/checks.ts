@@ -1,6 +1,6 @@
 /** Chooses the nodes of a new volume from the members' surveys, and judges whether they can hold it. */
 import type { DirectoryFacts, DiskFacts, StorageSurvey } from '@systole/api';
-import { type Volume, type VolumeCopy, volumeSizeMib } from '@systole/cib';
+import { type Volume, type VolumeCopy, volumeSizeMib, type VolumeProtection } from '@systole/cib';
 import { indented, sh, type SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/text/suggest';
 import { refused } from '@systole/procedures/run';
@@ -222,3 +222,19 @@ export const newCopy = ({ node, address = '' }: StorageNode, disk: DiskFacts | u
   id,
   disk: disk?.stablePath ?? '',
 });
+
+/** Why a node cannot give a volume this protection. */
+export function protectionProblems(
+  { storage: { encryption } }: StorageNode,
+  { strict, encrypt }: VolumeProtection,
+): readonly string[] {
+  if (strict !== true && encrypt !== true) return [];
+  const waiver = encrypt === true ? '. If the network is trusted, use --no-encrypt' : '';
+  if (encryption === undefined)
+    return [`upgrade Systole, because this release has no encrypted or strict volumes${waiver}`];
+  return encrypt === true && encryption.problem !== undefined
+    ? [
+        `the kernel cannot encrypt the replication with IPsec, which needs the modules xfrm_user, esp4 and authencesn (${encryption.problem})${waiver}`,
+      ]
+    : [];
+}

@@ -18,6 +18,7 @@ import {
   hasData,
   newCopy,
   ownerProblems,
+  protectionProblems,
   type StorageNode,
   unchanged,
   type VolumeObjections,
@@ -87,6 +88,7 @@ export function replacementObjections(facts: ReplacementFacts, fencing: FencingP
   const isTaken = to !== from && (target.storage.minors.includes(minor) || target.listeningPorts.includes(port));
   const problems = byText([target], (one) => [
     ...copyProblems(one, disk),
+    ...protectionProblems(one, volume),
     ...capacityProblems(disk, sizeMib, deviceBytes),
     ...(isTaken ? [`/dev/drbd${minor} or TCP port ${port} is in use`] : []),
     ...(fencing === undefined ? [] : [fencing.text]),

@@ -1,6 +1,6 @@
 /** Chooses the nodes of a new volume, finds what speaks against it, and describes the volume that would be created. */
 import type { StatusReport } from '@systole/api';
-import { clusterOption, type Configuration, type Volume, volumesOf } from '@systole/cib';
+import { clusterOption, type Configuration, type Volume, type VolumeProtection, volumesOf } from '@systole/cib';
 import { indented, sh } from '@systole/kernel';
 import type { ClusterSettings } from '@systole/procedures/host';
 import { refused } from '@systole/procedures/run';
@@ -22,6 +22,7 @@ import {
   mib,
   newCopy,
   ownerProblems,
+  protectionProblems,
   sizeOf,
   type StorageNode,
   storageProblems,
@@ -62,6 +63,8 @@ export const foundDirectories = ({ programs }: Surveys): readonly string[] =>
 
 export const projectOf = ({ settings }: ServiceRequest): string | undefined =>
   settings.programs.find(({ kind }) => kind === 'compose')?.value;
+
+const protectionOf = ({ protection }: ServiceRequest): VolumeProtection => ({ encrypt: true, ...protection });
 
 const isStandby = ({ members }: SetupFacts, node: string): boolean =>
   members.some(({ name, standby }) => name === node && standby === true);
@@ -126,6 +129,7 @@ export function setupObjections(choice: SetupChoice): VolumeObjections {
       : [
           `${name} is running on ${elsewhere}, but the data is on ${from.node}. Move it there first: ${sh`systole resource move ${name} ${from.node}`}`,
         ]),
+    ...byText(pair, (one) => protectionProblems(one, protectionOf(request))),
     ...storageProblems(storage, pair, {
       volumes: volumesOf(configuration),
       declared: foundDirectories(surveys),
@@ -148,11 +152,12 @@ export function planSetup(choice: SetupChoice, { suffix, ids }: Fresh): VolumePl
     directories,
     sizeMib,
     ...numbers,
+    ...protectionOf(request),
     copies: [source, peer],
   };
   const kept = pair.filter((one) => one.storage.directories.some(({ exists }) => exists)).map(({ node }) => node);
   const steps = [
-    `create the volume ${volume.clone} of ${formatSize(sizeMib * mib)} on ${pair.map(({ node }) => `${diskOn(storage, node)} of ${node}`).join(' and ')}, replicated over TCP port ${numbers.port}`,
+    `create the volume ${volume.clone} of ${formatSize(sizeMib * mib)} on ${pair.map(({ node }) => `${diskOn(storage, node)} of ${node}`).join(' and ')}, replicated over TCP port ${numbers.port}${volume.encrypt === true ? ', inside IPsec (the firewalls must allow IP protocol 50, ESP)' : ''}`,
     `copy ${directories.join(', ')} from ${from.node} (${describeData(from)}) to the volume, while ${name} is stopped`,
     ...candidates
       .filter((one) => one !== from && hasData(one))

@@ -45,6 +45,7 @@ const candidate = (
   isUsable: true,
   storage: {
     missing: [],
+    encryption: {},
     disks: [disk],
     spares: [],
     directories: [
@@ -259,6 +260,17 @@ describe('the plan for a new volume', () => {
       { node: 'n1', id: 'D2' },
     ]);
     expect(problems({})).toEqual([]);
+  });
+
+  test('is encrypted, or refused unless the operator says that it need not be', () => {
+    const volumeOf = (changes: Partial<SetupFacts>) =>
+      planSetup(chooseSetup({ ...facts, ...changes }), { suffix: '', ids: ['D1', 'D2'] }).volume;
+    const found = [candidate('n1', {}, { encryption: { problem: 'no ESP' } }), candidate('n2', data)];
+    const waived = service('wiki --unit wiki --data /var/lib/wiki --disk /dev/vdb --no-encrypt --strict');
+    expect(volumeOf({}).encrypt).toBe(true);
+    expect(problems({ found })).toEqual([expect.stringMatching(/on n1: .*no ESP.*--no-encrypt/u)]);
+    expect(problems({ found, request: waived })).toEqual([]);
+    expect(volumeOf({ found, request: waived })).toMatchObject({ encrypt: false, strict: true });
   });
 
   test('is refused while a node that may have the data cannot be checked', () => {

@@ -322,7 +322,8 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
   const complete = resources.reduce((all, one) => {
     const added = one.service === undefined ? all : withService(all, settings, one);
     const hasVolume = settings.volume === 'replicated' && one.id === firstVolume.name;
-    return hasVolume ? withVolume(added, firstVolume, machineName(1)) : added;
+    const volume = { ...firstVolume, ...(settings.strictVolume === true && { strict: true }) };
+    return hasVolume ? withVolume(added, volume, machineName(1)) : added;
   }, withDefaultSelfHealing(configuration));
   const manual = created.flatMap((one) => [...preferenceOf(one), ...tieOf(one)]);
   return { ...complete, constraints: [...complete.constraints, ...manual] };

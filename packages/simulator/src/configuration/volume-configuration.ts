@@ -21,6 +21,7 @@ export const firstVolume: Volume = {
   minor: 100,
   port: 7790,
   secret: 'secret',
+  encrypt: true,
   copies: [source, peer],
 };
 
@@ -44,6 +45,7 @@ export const storageOn = ({ node, address }: VolumeCopy): StorageNode => ({
   listeningPorts: [],
   storage: {
     missing: [],
+    encryption: {},
     disks: [{ path: spareDisk, stablePath: spareDisk, bytes: 2 ** 30 }],
     spares: [],
     directories: [],

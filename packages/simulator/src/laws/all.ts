@@ -147,6 +147,6 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   ...(hasOutsideMachines(settings)
     ? [acceptsNewestTerm(), stopsWhenOrdered(), sparesReachable(), staysOnItsNode()]
     : []),
-  ...(settings.volume === undefined ? [] : volumeLaws()),
+  ...(settings.volume === undefined ? [] : volumeLaws(settings.strictVolume === true)),
   ...(settings.locks === true ? [locksAreShared()] : []),
 ];

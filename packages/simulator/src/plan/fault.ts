@@ -179,6 +179,8 @@ export type Fault =
   | { readonly kind: 'volumeDisk'; readonly node: number; readonly forMs: number }
   /** The node reboots without that disk, which appears after `forMs`. */
   | { readonly kind: 'volumeDiskMissing'; readonly node: number; readonly forMs: number }
+  /** The disk of its volume stops responding, until this time is over or the machine is reset. */
+  | { readonly kind: 'volumeDiskHang'; readonly node: number; readonly forMs: number }
   | VolumeRollback
   | { readonly kind: 'serviceDies'; readonly resource: string }
   | { readonly kind: 'fence'; readonly fault: FenceFault; readonly forMs: number }

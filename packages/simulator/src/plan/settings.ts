@@ -119,6 +119,8 @@ export interface ClusterSettings {
   readonly volume?: VolumeStart;
   /** The volume has a network of its own, which a partition of the cluster does not affect. */
   readonly replicationNetwork?: boolean;
+  /** The volume requires two copies. */
+  readonly strictVolume?: boolean;
   /** `--fast-failover` of the service with the volume. */
   readonly fastFailoverMs?: number;
   /** Average interval between the background client's configuration changes; 0 disables the client. */

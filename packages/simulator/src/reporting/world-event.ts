@@ -64,6 +64,8 @@ export type WorldEvent =
       readonly number: number;
       readonly found: number;
       readonly rivals: readonly number[];
+      /** The volume was not connected to its peer. */
+      readonly isAlone: boolean;
     }
   /** A volume's copy is reported as in sync. It `has` all writes up to that number, and `had` these before its last rollback. */
   | { readonly type: 'copyInSync'; readonly machine: number; readonly has: number; readonly had: number }

@@ -247,6 +247,9 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
     case 'volumeDisk':
       parts.volumes?.failDisk(fault.node, fault.forMs);
       break;
+    case 'volumeDiskHang':
+      parts.volumes?.hangDisk(fault.node, fault.forMs);
+      break;
     case 'volumeDiskMissing':
       parts.volumes?.bootWithoutDisk(fault.node, fault.forMs);
       break;

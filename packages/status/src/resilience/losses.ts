@@ -9,6 +9,7 @@ import { type Missing, missingSoftware } from './missing-software.ts';
 import { drainProblems, placementProblems, predictionInput } from './placement.ts';
 import { deviceLoss, linkLoss, quorumProblems } from './quorum.ts';
 import { storageProblems } from './state-disks.ts';
+import { strictVolumeProblems } from './strict-volumes.ts';
 
 /** Asks the policy engine; it may answer from another process. */
 export type Predict = (cib: Cib, lostNode: string) => Promise<StrandedServices>;
@@ -45,7 +46,7 @@ export class NodeLosses {
     if (others.length > 0) {
       if (coverage.isEnabled && !needsOnlyANode && !coverage.canFence(name)) problems.push(coverage.problemOf(name));
       problems.push(...placementProblems(facts, name, stranded, this.#missing));
-      problems.push(...storageProblems(facts, name, others));
+      problems.push(...storageProblems(facts, name, others), ...strictVolumeProblems(facts, name));
     }
     return {
       kind: 'node',

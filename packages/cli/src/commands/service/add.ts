@@ -26,6 +26,7 @@ import { surveyNodes } from './nodes.ts';
 import { announcing, commandLine, inTurn, runService, type Turn } from './procedure.ts';
 import { announce, needSuccess } from './report.ts';
 import { readNewService } from './request.ts';
+import { needSameProtection } from './volume-protection.ts';
 import { needSameVolume, planVolume } from './volume-setup.ts';
 
 const explainEveryMs = 5000;
@@ -55,6 +56,7 @@ async function addService(
           `${name} already exists without a volume. To add it, run ${sh`systole service set ${name}`} with the same options`,
         );
       await needSameVolume(context, volume, given.storage);
+      needSameProtection(name, volume, given.protection);
     }
     if (!settings.isStateless && !mustRunOnce(recoveryClass(cib.configuration, name)))
       context.remark(

@@ -22,7 +22,7 @@ import { addOptions, setOptions } from '../../options/service.ts';
 import { durationArgument, pairArgument } from '../../shell/arguments.ts';
 import { type OptionValues, readCommandOptions } from '../../shell/command-options.ts';
 import { UsageError } from '../../shell/failure.ts';
-import { declaredData, readStorage } from './volume-request.ts';
+import { declaredData, readProtection, readStorage } from './volume-request.ts';
 
 const example =
   '  For example: systole service add web --unit nginx --ip 10.0.0.100 --check http://localhost/ --stateless';
@@ -36,11 +36,14 @@ export function readNewService(args: readonly string[]): ServiceRequest {
     throw new UsageError(`invalid name "${name}": start with a letter, and use letters, digits, dots and hyphens`);
   const given = givenSettings(values, args);
   if (given.programs === undefined) throw new UsageError('specify --unit, --command or --compose', example);
+  const [storage, protection] = [readStorage(values), readProtection(values)];
+  if (protection !== undefined && storage === undefined)
+    throw new UsageError('the options for encryption and the strict mode require --data and --disk');
   return validated({
     name,
     settings: { ...noSettings, ...given },
     named: new Set(Object.keys(given) as Setting[]),
-    ...defined({ storage: readStorage(values) }),
+    ...defined({ storage, protection }),
   });
 }
 
@@ -78,7 +81,7 @@ export function readChange(args: readonly string[]): readonly [string, (current:
         `${name} cannot be changed to ${settings.isStateless ? 'a stateless service' : 'run on one node at a time'} in place. Run ${sh`systole service remove ${name}`}, and add it again`,
       );
     refuseStaleCheck(current, settings);
-    return validated({ name, settings, named, ...defined({ storage, grows }) });
+    return validated({ name, settings, named, ...defined({ storage, grows, protection: readProtection(options) }) });
   };
   return [name, apply];
 }
@@ -202,6 +205,9 @@ function without(settings: Settings, option: string, value: string | undefined):
       return { needs: kept(settings.needs, (other, text) => other === text) };
     case 'env':
       return { environment: kept(settings.environment, (word, text) => variableName(word) === variableName(text)) };
+    case 'strict':
+    case 'encrypt':
+      throw new UsageError(`use --no-${option} instead of --unset ${option}`);
     case 'local-data':
     case 'data-from':
       throw new UsageError('specify where the data is instead: --no-data, --shared-data, or --data with --disk');

@@ -16,16 +16,21 @@ import { surveyNodes } from './nodes.ts';
 import { announcing, commandLine, inTurn, runService } from './procedure.ts';
 import { announce, needSuccess } from './report.ts';
 import { readChange } from './request.ts';
+import { protect } from './volume-protection.ts';
 import { grow, type Outcome, replicate } from './volume-set.ts';
 
 export async function set(context: Context, args: readonly string[]): Promise<void> {
   const [name, apply] = readChange(args);
   const { configuration } = await context.client.cib();
   const existing = serviceNamed(configuration, name);
-  const { storage, grows, named } = apply(readSettings(configuration, existing));
+  const { storage, grows, protection, named } = apply(readSettings(configuration, existing));
   const outcomes: Outcome[] = [];
   if (storage !== undefined)
-    outcomes.push(await inTurn(context, 'service-replicate', (turn) => replicate(context, turn, name, storage, args)));
+    outcomes.push(
+      await inTurn(context, 'service-replicate', (turn) => replicate(context, turn, name, [storage, protection], args)),
+    );
+  if (protection !== undefined && (storage === undefined || existing.volume !== undefined))
+    outcomes.push(await protect(context, name, protection));
   if (grows === true) outcomes.push(await grow(context, name));
   const hasChangedVolume = outcomes.some(({ facts }) => facts.changed);
   const report = outcomes.map(({ text }) => text).join('\n');

@@ -1,7 +1,8 @@
 /** `systole service replace-disk`, `replace-node` and `promote`. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { clusterOption } from '@systole/cib';
-import { indented, SystoleError } from '@systole/kernel';
+import { formatMinute } from '@systole/api/resource-rows';
+import { clusterOption, soleCopySince } from '@systole/cib';
+import { indented, sh, SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { startupOf } from '@systole/services/definition/change-plan';
 import { targetOf } from '@systole/services/definition/settings';
@@ -100,8 +101,13 @@ export async function promote(context: Context, name: string, node: string): Pro
     );
   const obstacle = promotionObstacle(name, own, other);
   if (obstacle !== undefined) throw refused(`cannot promote the copy on ${node}: ${obstacle}`);
+  if (volume.strict === true)
+    throw refused(
+      `the volume of ${name} is strict, so it does not run with one copy. To allow that, run ${sh`systole service set ${name} --no-strict`}, and repeat this command if ${name} does not start`,
+    );
+  const since = other.isSole ? soleCopySince(configuration, volume) : undefined;
   const loss =
-    `Everything that ${name} has written on ${other.node} since ${node} was last in sync will be lost permanently` +
+    `Everything that ${name} has written on ${other.node} since ${node} was last in sync${since === undefined ? '' : `, at ${formatMinute(since)},`} will be lost permanently` +
     `${other.isSole ? '' : ', if there is any'}. When ${other.node} returns, its copy is overwritten with the one on ${node}.`;
   if (context.options.isDryRun)
     return context.answer(

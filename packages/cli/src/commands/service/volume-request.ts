@@ -1,5 +1,6 @@
 /** Reads the options that say where the data of a service is. */
 import { resolve } from 'node:path';
+import type { VolumeProtection } from '@systole/cib';
 import { defined, sh } from '@systole/kernel';
 import type { StorageRequest } from '@systole/services/definition/request';
 import type { Settings } from '@systole/services/definition/settings';
@@ -56,6 +57,19 @@ export function readStorage(options: StorageOptions): StorageRequest | undefined
   if (data.length === 0)
     throw new UsageError('--disk requires --data. To change a disk, see: systole service replace-disk --help', example);
   return { directories: data, disks, ...defined({ source }) };
+}
+
+/** @throws UsageError */
+export function readProtection(
+  options: Partial<Record<`${'' | 'no-'}${keyof VolumeProtection}`, boolean>>,
+): VolumeProtection | undefined {
+  const choice = (option: keyof VolumeProtection): boolean | undefined => {
+    if (options[`no-${option}`] !== true) return options[option];
+    if (options[option] === true) throw new UsageError(`--${option} contradicts --no-${option}`);
+    return false;
+  };
+  const protection = defined({ strict: choice('strict'), encrypt: choice('encrypt') });
+  return Object.keys(protection).length === 0 ? undefined : protection;
 }
 
 /** A node cannot run, or be repaired, without these. */

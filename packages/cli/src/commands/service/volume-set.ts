@@ -1,6 +1,6 @@
 /** `systole service set --data` and `--grow`: gives an existing service a replicated volume, and enlarges it. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Cib, dataNodeOf, resourceIdOf, type Volume } from '@systole/cib';
+import { type Cib, dataNodeOf, resourceIdOf, type Volume, type VolumeProtection } from '@systole/cib';
 import { defined, indented, SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { stateOf } from '@systole/procedures/services';
@@ -36,7 +36,7 @@ export async function replicate(
   context: Context,
   turn: Turn,
   name: string,
-  asked: StorageRequest,
+  [asked, protection]: readonly [StorageRequest, VolumeProtection | undefined],
   args: readonly string[],
 ): Promise<Outcome> {
   const cib = await liveCib(context);
@@ -54,7 +54,7 @@ export async function replicate(
   const settings = readSettings(configuration, service);
   const { request, surveys } = await surveyNodes(
     context,
-    { name, settings: { ...settings, dataNode: undefined }, named: new Set() },
+    { name, settings: { ...settings, dataNode: undefined }, named: new Set(), ...defined({ protection }) },
     configuration,
     settings,
   );

@@ -53,6 +53,8 @@ tool_crm_attribute() {
 	case $* in
 	'-t crm_config -n no-quorum-policy -G -q -d stop') echo "$noQuorumPolicy" ;;
 	"-N n1 -l forever -n $6 -v $8") need_quorum && printf %s "$8" >"stand-ins/attributes/$6" ;;
+	"-N n1 -l forever -n $6 -D") need_quorum && rm -f "stand-ins/attributes/$6" ;;
+	"-N n2 -l forever -n $6 -D") need_quorum ;;
 	--promotion=*' -v '*) printf %s "$3" >stand-ins/attributes/promotion ;;
 	--promotion=*' -D') rm -f stand-ins/attributes/promotion ;;
 	*) unsupported ;;
@@ -64,7 +66,14 @@ tool_attrd_updater() {
 	"-n $2 -U $4") printf %s "$4" >"stand-ins/attributes/$2" ;;
 	"-n $2 -D") rm -f "stand-ins/attributes/$2" ;;
 	"-Q -n $3 -N n2")
-		case $3 in volume-copy-*) value=$peerReport ;; volume-verified-*) value=$peerVerified ;; *) unsupported ;; esac
+		case $3 in
+		volume-copy-*) value=$peerReport ;;
+		volume-verified-*) value=$peerVerified ;;
+		volume-kept-*) value=$peerKept ;;
+		volume-stall-*) value=$peerStall ;;
+		volume-key-*) value=$peerKeys ;;
+		*) unsupported ;;
+		esac
 		[ -n "$value" ] || die 105 "attrd_updater: attribute $3 does not exist"
 		echo "name=\"$3\" host=\"n2\" value=\"$value\""
 		;;

@@ -24,7 +24,17 @@ tool_losetup() {
 	[ "$1" = --list ] || unsupported
 }
 
+# One file has every block.
+look_up_files() {
+	while read -r request numbers; do
+		for number in $numbers; do
+			if [ "$request" = icheck ]; then printf '%s\t12\n' "$number"; else printf '12\t//srv/wiki/wiki.db\n'; fi
+		done
+	done
+}
+
 tool_debugfs() {
+	[ "$1 $2 $3" != '-c -f -' ] || { look_up_files; return; }
 	[ "$1 $2 $3" = '-c -R logdump' ] || unsupported
 	load_disk "$4" && [ -n "$position" ] || die 0 'logdump: Filesystem not open'
 	echo "Journal starts at block 1, transaction $((position / 2))"
@@ -82,9 +92,10 @@ tool_e2fsck() {
 	return 1
 }
 
-# The usage of the mounted volume. Other questions go to the real program.
+# The usage of the mounted volume, or the free blocks of the node's own disk. Other questions go to the real program.
 tool_stat() {
 	[ "$1" = -f ] || { command -p stat "$@"; return; }
+	[ "$2 $3" != '-c %a %S' ] || { echo "$freeRootBlocks 4096" && return; }
 	[ "$2 $3" = '-c %b %a %c %d' ] || unsupported
 	load_disk "$backing" && echo "100 $((100 - usedSpacePercent)) 100 $((100 - usedInodesPercent))"
 }

@@ -13,7 +13,8 @@ print_state() {
 	if [ -n "$up" ]; then
 		echo "exists resource name:$1 role:$role suspended:$suspended write-ordering:flush"
 		echo "exists connection name:$1 conn-name:peer connection:$connection role:$peerRole congested:no"
-		echo "exists device name:$1 volume:0 minor:$minor disk:$disk size:$sizeKib read:0 written:$writtenKib al-writes:0 bm-writes:0"
+		echo "exists device name:$1 volume:0 minor:$minor disk:$disk size:$sizeKib read:0 written:$writtenKib al-writes:0 bm-writes:0" \
+			"upper-pending:0 lower-pending:$pendingRequests"
 		echo "exists peer-device name:$1 conn-name:peer volume:0 replication:$replication peer-disk:$peerDisk resync-suspended:no" \
 			"received:0 sent:0 out-of-sync:$unsyncedKib pending:0 unacked:0"
 	fi
@@ -139,6 +140,7 @@ tool_drbdadm() {
 		[ "$role" != Primary ] || refuse_change 17 '(-2) Need access to UpToDate data'
 		case $disk in UpToDate | Consistent) store drbd disk=Outdated ;; esac
 		;;
+	suspend-io) store drbd suspended=user ;;
 	resume-io) store drbd suspended=no ;;
 	adjust) [ "$connection" != StandAlone ] || store drbd connection=Connecting ;;
 	resize)

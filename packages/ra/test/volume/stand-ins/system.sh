@@ -47,3 +47,30 @@ tool_setsid() {
 tool_flock() {
 	real-flock "$@"
 }
+
+# IPsec's policies and keys are files in stand-ins/xfrm, which contain the command that has added them.
+change_xfrm() {
+	mkdir -p stand-ins/xfrm
+	case "$1 $2 $3" in
+	'xfrm policy update') echo "$*" >"stand-ins/xfrm/policy-$5-$7-${10}-${11}-${13}" ;;
+	'xfrm policy delete') rm "stand-ins/xfrm/policy-$5-$7-${10}-${11}-${13}" ;;
+	'xfrm state add')
+		[ ! -e "stand-ins/xfrm/key-$5-${11}" ] || die 2 'RTNETLINK answers: File exists'
+		echo "$*" >"stand-ins/xfrm/key-$5-${11}" && echo "$*" >>stand-ins/added-keys
+		;;
+	'xfrm state delete') rm "stand-ins/xfrm/key-$5-${11}" ;;
+	'xfrm state deleteall') rm -f stand-ins/xfrm/key-* ;;
+	*) unsupported ;;
+	esac
+}
+
+tool_ip() {
+	case $* in
+	'-batch -')
+		# shellcheck disable=SC2086 # a line is a command
+		while read -r line; do change_xfrm $line || return; done
+		;;
+	'-s xfrm state get '*) echo "	  $encryptedBytes(bytes), 0(packets)" ;;
+	*) change_xfrm "$@" ;;
+	esac
+}

@@ -4,7 +4,7 @@
  */
 import type { Law } from '../shared/law.ts';
 
-export const volumeLaws = (): readonly Law[] => [
+export const volumeLaws = (isStrict: boolean): readonly Law[] => [
   {
     id: 'S89',
     statement: 'while one node writes to a replicated volume, no other node can',
@@ -15,11 +15,16 @@ export const volumeLaws = (): readonly Law[] => [
   },
   {
     id: 'S88',
-    statement: 'a service always finds the last write that it has acknowledged',
-    see: (event, world) =>
-      event.type === 'written' && event.found !== event.number - 1
-        ? `write ${event.number - 1} was acknowledged, but the data on ${world.nameOf(event.machine)} ends with write ${event.found}`
-        : undefined,
+    statement:
+      'a service always finds the last write that it has acknowledged, and a strict volume acknowledges none alone',
+    see: (event, world) => {
+      if (event.type !== 'written') return undefined;
+      const node = world.nameOf(event.machine);
+      if (isStrict && event.isAlone) return `${node} has acknowledged write ${event.number} without its peer`;
+      return event.found === event.number - 1
+        ? undefined
+        : `write ${event.number - 1} was acknowledged, but the data on ${node} ends with write ${event.found}`;
+    },
   },
   {
     id: 'S99',

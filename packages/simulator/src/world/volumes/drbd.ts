@@ -27,6 +27,8 @@ export interface Device extends DeviceState {
   discardsOnSplitBrain: boolean;
   /** When it will notice that the link is broken. */
   timeoutAt: number | undefined;
+  /** The last period in which its disk has not responded. */
+  stall?: { readonly from: number; readonly until: number };
 }
 
 export const downState: Readonly<DeviceState> = {
@@ -143,6 +145,17 @@ export class Drbd {
     return device.connection === 'Connected' && this.#reachablePeerOf(device) === undefined;
   }
 
+  isStalled({ stall }: Device): boolean {
+    return this.#parts.now() < (stall?.until ?? 0);
+  }
+
+  /** Whether its disk has been stalled for `limitMs`, and the peer's has responded for the last `leadMs`. */
+  isHungAlone(device: Device, limitMs: number, leadMs: number): boolean {
+    const [now, peer] = [this.#parts.now(), this.#reachablePeerOf(device)];
+    const isHung = this.isStalled(device) && now - (device.stall?.from ?? now) >= limitMs;
+    return isHung && peer !== undefined && now - (peer.stall?.until ?? 0) >= leadMs;
+  }
+
   /** Overwrites the connected peer completely. */
   invalidatePeer(source: Device): void {
     const target = this.#reachablePeerOf(source);
@@ -224,6 +237,7 @@ export class Drbd {
   #targetsOf(device: Device): readonly BackingDisk[] {
     if (device.role !== 'Primary' || device.isSuspended || this.isWaitingForPeer(device)) return [];
     const peer = this.#reachablePeerOf(device);
+    if (this.isStalled(device) || (peer !== undefined && this.isStalled(peer))) return [];
     // A change of a disk's state reaches the peer before the next acknowledgement.
     if (peer !== undefined && (peer.disk !== device.peerDisk || device.disk !== peer.peerDisk)) return [];
     return [device, peer].flatMap((one) => (one?.disk === 'UpToDate' ? (one.backing ?? []) : []));

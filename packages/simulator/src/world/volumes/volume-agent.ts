@@ -56,6 +56,8 @@ const SETTLE_WAIT_MS = 15_000;
 const CLAIM_WAIT_MS = 30_000;
 const LOCK_WAIT_MS = 20_000;
 const REATTACH_INTERVAL_MS = 20_000;
+const STALL_LIMIT_MS = 60_000;
+const STALL_LEAD_MS = 20_000;
 const POLL_MS = 200;
 const STEPS_PER_MONITOR = 3;
 
@@ -78,10 +80,13 @@ export class VolumeAgent {
   #hasContinuedAlone = false;
   #isResyncAllowed = false;
   #isPeerStale = false;
+  #isAbandoned = false;
   #sharedPosition: number | undefined;
   #comparison: { isUndisturbed: boolean } | undefined;
   /** The ID of this node's copy, from the parameters of the latest operation. */
   copyId = '';
+  /** The parameter `strict`, likewise. */
+  isStrict = false;
 
   constructor(parts: VolumeAgentParts) {
     this.#parts = parts;
@@ -107,6 +112,7 @@ export class VolumeAgent {
     yield* this.converge();
     const { role, disk, peerDisk } = this.#device ?? downState;
     if (role !== 'Primary') return exitCode.ok;
+    if (this.#isAbandoned) return exitCode.failedPromoted;
     return disk === 'UpToDate' || peerDisk === 'UpToDate' ? exitCode.promoted : exitCode.failedPromoted;
   }
 
@@ -124,6 +130,7 @@ export class VolumeAgent {
       yield* this.#publish(facts);
       return false;
     }
+    if (!rules.mayWrite(facts)) return false;
     if (rules.mustClaimForPromotion(facts) && !(yield* this.#locked(this.#claim()))) return false;
     const device = this.#device;
     if (device === undefined) return false;
@@ -135,18 +142,20 @@ export class VolumeAgent {
     return drbd.promote(device, facts.disk === 'Outdated');
   }
 
-  /** The unmount blocks while writes are suspended. */
-  *demote(): Procedure {
-    const device = this.#device;
-    if (device?.role !== 'Primary') return;
-    if (device.isSuspended) yield* this.converge();
+  /** The unmount blocks while writes are suspended, or the disk does not respond. */
+  *demote(): Procedure<boolean> {
+    const [device, { drbd, sleep }] = [this.#device, this.#parts];
+    if (device?.role !== 'Primary') return true;
+    if (this.#isAbandoned && drbd.isStalled(device) && isPeerCurrent(device)) return false;
+    if (device.isSuspended) yield* this.#convergeWithoutService();
     this.#comparison = undefined;
-    while (device.isSuspended || this.#parts.drbd.isWaitingForPeer(device)) yield* this.#parts.sleep(POLL_MS);
+    while (device.isSuspended || drbd.isWaitingForPeer(device) || drbd.isStalled(device)) yield* sleep(POLL_MS);
     device.role = 'Secondary';
+    return true;
   }
 
-  *stop(): Procedure {
-    yield* this.demote();
+  *stop(): Procedure<boolean> {
+    if (!(yield* this.demote())) return false;
     this.#comparison = undefined;
     const state = this.#device ?? downState;
     if (isPeerCurrent(state)) yield* this.#locked(this.#release());
@@ -156,6 +165,7 @@ export class VolumeAgent {
     this.#attached = undefined;
     yield* this.#setAttributes(null, null);
     yield* this.#setCopyReport(null);
+    return true;
   }
 
   *converge(): Procedure {
@@ -171,7 +181,14 @@ export class VolumeAgent {
     )
       this.#isPeerStale = true;
     const facts = yield* this.#advance();
-    if (facts !== undefined) yield* this.#publish(facts);
+    if (facts === undefined) return;
+    this.#isAbandoned = this.#parts.rules.mustAbandonDisk(facts);
+    yield* this.#publish(facts);
+  }
+
+  *#convergeWithoutService(): Procedure {
+    this.isStrict = false;
+    yield* this.converge();
   }
 
   // --- handlers ---
@@ -180,7 +197,8 @@ export class VolumeAgent {
     const { now, sleep } = this.#parts;
     for (const deadline = now() + CLAIM_WAIT_MS; now() < deadline; yield* sleep(300)) {
       const outcome = yield* this.#locked(this.#claimForWrites());
-      if (outcome !== false) return outcome === true;
+      if (outcome !== false)
+        return outcome === true && this.#parts.rules.mayWrite({ ...downState, isStrict: this.isStrict });
     }
     return false;
   }
@@ -273,6 +291,7 @@ export class VolumeAgent {
   *#takeDown(): Procedure {
     const device = this.#device;
     const wasInSync = device?.disk === 'UpToDate' && isPeerCurrent(device);
+    if (this.isStrict && device?.peerRole === 'Primary') this.#parts.drbd.disconnect(device);
     this.#parts.drbd.down(this.#parts.machine);
     if (!wasInSync || device.disk !== 'Outdated') return;
     const record = this.#recordFor(this.#parts.peer, '', evidenceOf(device.backing).position);
@@ -303,6 +322,7 @@ export class VolumeAgent {
     } else if (device === undefined) return;
     else if (step === 'outdate' || step === 'yield') drbd.outdate(device);
     else if (step === 'disconnect' || step === 'repair') drbd.disconnect(device);
+    else if (step === 'suspend') device.isSuspended = true;
     else if (step === 'reset') this.#reset();
     else if (step === 'confirm') this.#parts.startBackground(this.#compareRecentWrites());
     else if (step === 'connect' || step === 'connect_discarding') drbd.connect(device, step !== 'connect');
@@ -328,6 +348,9 @@ export class VolumeAgent {
       hasSharedPosition: this.#sharedPosition !== undefined,
       isUnconfirmed: this.#parts.savedLogs.length > 0,
       isPeerStale: this.#isPeerStale,
+      isStrict: this.isStrict,
+      isHungAlone:
+        this.#device !== undefined && this.#parts.drbd.isHungAlone(this.#device, STALL_LIMIT_MS, STALL_LEAD_MS),
       isComparing: this.#comparison !== undefined,
     };
     yield* sleep(5, 80);

@@ -24,6 +24,14 @@ export interface VolumeFacts extends Readonly<DeviceState> {
   readonly isComparing?: boolean;
   /** DRBD knows of blocks that differ from the peer's. */
   readonly hasDifferences?: boolean;
+  /** A complete comparison has found those blocks, and this copy is known to be the right one. */
+  readonly isSource?: boolean;
+  /** Both nodes have kept their versions of them. */
+  readonly isKeptByBoth?: boolean;
+  /** The volume requires two copies. */
+  readonly isStrict?: boolean;
+  /** The disk has not responded for longer than the limit, while the peer's has. */
+  readonly isHungAlone?: boolean;
 }
 
 export type VolumeStep =
@@ -38,21 +46,23 @@ export type VolumeStep =
   | 'disconnect'
   | 'reset'
   | 'yield'
+  | 'suspend'
   | 'confirm'
   | 'repair';
 
-export const isPeerCurrent = ({
-  replication,
-  peerDisk,
-  hasDifferences,
-}: DeviceState & Pick<VolumeFacts, 'hasDifferences'>): boolean =>
-  replication === 'Established' && peerDisk === 'UpToDate' && hasDifferences !== true;
+export const isPeerCurrent = ({ replication, peerDisk }: DeviceState): boolean =>
+  replication === 'Established' && peerDisk === 'UpToDate';
 
 const peerDiffers = (facts: VolumeFacts): boolean =>
-  facts.disk === 'UpToDate' && facts.hasDifferences === true && isPeerCurrent({ ...facts, hasDifferences: false });
+  facts.disk === 'UpToDate' && facts.hasDifferences === true && isPeerCurrent(facts);
 
-const mustConfirmPeer = ({ isUnconfirmed = false, holder, disk }: VolumeFacts): boolean =>
-  isUnconfirmed && holder === 'self' && disk === 'UpToDate';
+const isSourceOfRepair = (facts: VolumeFacts): boolean =>
+  peerDiffers(facts) &&
+  facts.isSource === true &&
+  (facts.holder === 'self' || (facts.role === 'Primary' && facts.holder === 'none'));
+
+const mustConfirmPeer = (facts: VolumeFacts): boolean =>
+  (facts.isUnconfirmed === true || peerDiffers(facts)) && facts.holder === 'self' && facts.disk === 'UpToDate';
 
 const hasOnlyStalePeer = ({ isPeerStale = false, holder, disk }: VolumeFacts): boolean =>
   isPeerStale && holder === 'self' && disk === 'Diskless';
@@ -72,9 +82,19 @@ export class VolumeRules {
 
   mayBePrimary(facts: VolumeFacts): boolean {
     const { role, holder, isReplaced } = facts;
-    if (hasOnlyStalePeer(facts)) return false;
+    if (hasOnlyStalePeer(facts) || this.mustAbandonDisk(facts) || (role !== 'Primary' && !this.mayWrite(facts)))
+      return false;
     if (role === 'Primary' && holder === 'self' && isPeerCurrent(facts)) return true;
     return !(isReplaced && holder === 'none' && isPeerCurrent(facts)) && this.hasCurrentData(facts);
+  }
+
+  mayWrite(facts: DeviceState & Pick<VolumeFacts, 'isStrict'>): boolean {
+    return facts.isStrict !== true || isPeerCurrent(facts) || ['WFBitMapS', 'SyncSource'].includes(facts.replication);
+  }
+
+  mustAbandonDisk(facts: VolumeFacts): boolean {
+    const { isHungAlone = false, isStrict = false, role, holder } = facts;
+    return isHungAlone && role === 'Primary' && holder === 'none' && !isStrict && isPeerCurrent(facts);
   }
 
   mustClaimForPromotion(facts: VolumeFacts): boolean {
@@ -91,6 +111,8 @@ export class VolumeRules {
   /** What the monitor does next. */
   chooseStep(facts: VolumeFacts): VolumeStep | undefined {
     if (this.mayRelease(facts)) return 'release';
+    if (isSourceOfRepair(facts))
+      return facts.isComparing !== true && facts.isKeptByBoth === true ? 'repair' : undefined;
     if (mustConfirmPeer(facts) && isPeerCurrent(facts)) return facts.isComparing === true ? undefined : 'confirm';
     return facts.role === 'Primary' ? this.#primaryStep(facts) : this.#secondaryStep(facts);
   }
@@ -99,9 +121,9 @@ export class VolumeRules {
     const { isSuspended, connection, holder } = facts;
     if (hasOnlyStalePeer(facts) && isPeerCurrent(facts)) return 'disconnect';
     if (!this.hasCurrentData(facts)) return undefined;
-    if (isSuspended && connection !== 'Connected') return 'claim_and_resume';
+    if (!isSuspended && !this.mayWrite(facts)) return 'suspend';
+    if (isSuspended && connection !== 'Connected' && this.mayWrite(facts)) return 'claim_and_resume';
     if ((holder === 'none' || facts.hasSharedPosition === true) && !isPeerCurrent(facts)) return 'claim';
-    if (peerDiffers(facts)) return facts.isComparing === true ? undefined : 'repair';
     if (connection === 'StandAlone') return 'connect';
     return isPeerCurrent(facts) ? 'grow' : undefined;
   }

@@ -96,6 +96,11 @@ export class Volumes {
     this.#drbd.detach(device);
   }
 
+  hangDisk(machine: number, forMs: number): void {
+    const [device, { now }] = [this.#drbd.on(machine), this.#parts.events];
+    if (device !== undefined) device.stall = { from: now, until: now + forMs };
+  }
+
   /** The machine reboots without its disk, which appears later. */
   bootWithoutDisk(machine: number, forMs: number): void {
     const disk = this.#lastAttached.get(machine);
@@ -200,7 +205,8 @@ export class Volumes {
     if (isLocal) this.directory = number;
     else if (device !== undefined) this.#drbd.write(device, number);
     const rivals = this.#drbd.writers.filter((other) => other !== machine);
-    this.#parts.see({ type: 'written', machine, number, found, rivals });
+    const isAlone = !isLocal && device?.connection !== 'Connected';
+    this.#parts.see({ type: 'written', machine, number, found, rivals, isAlone });
   }
 
   // --- agents ---
@@ -209,6 +215,7 @@ export class Volumes {
     const agent = this.#agentOn(machine.id);
     const copies = environment['OCF_RESKEY_copies']?.split(' ').map((copy) => copy.split(','));
     agent.copyId = copies?.find(([node]) => node === machine.name)?.[2] ?? '';
+    agent.isStrict = environment['OCF_RESKEY_strict'] === 'true';
     const steps = this.#operation(machine.id, { argv, environment });
     return {
       ignoresTerm: false,
@@ -243,12 +250,12 @@ export class Volumes {
       }
       case 'demote':
         if (this.#drbd.on(machine)?.role === 'Primary') set('demoting', 'demote begins');
-        yield* agent.demote();
+        if (!(yield* agent.demote())) return exitCode.generic;
         set('started', 'demoted');
         break;
       case 'stop':
         set('stopping', 'stop begins');
-        yield* agent.stop();
+        if (!(yield* agent.stop())) return exitCode.generic;
         set('stopped', 'stopped');
         break;
       case 'monitor':
@@ -345,7 +352,7 @@ function runOn<Result>(
 
 /** The metadata of the agent. */
 export const volumeDescription = `<resource-agent name="volume"><version>1.1</version>
-<parameters>${['name', 'directories', 'size', 'minor', 'port', 'secret', 'copies']
+<parameters>${['name', 'directories', 'size', 'minor', 'port', 'secret', 'copies', 'encrypt', 'strict']
   .map(
     (name) =>
       `<parameter name="${name}" reloadable="${Number(name === 'copies')}"><content type="string"/></parameter>`,
