@@ -86,6 +86,17 @@ function redefinition(live: Configuration, from: Volume, to: Volume): readonly V
     );
   if (to.sizeMib < from.sizeMib)
     violations.push(refusal('shrink', `keep size=${from.sizeMib}, because a volume can only grow`));
+  // The command tests the nodes and the network first, and a file that omits a parameter must not remove a protection.
+  for (const setting of ['encrypt', 'strict'] as const) {
+    const [isOn, wasOn] = [to[setting] === true, from[setting] === true];
+    if (isOn !== wasOn)
+      violations.push(
+        refusal(
+          `turn ${isOn ? 'on' : 'off'} the ${setting === 'strict' ? 'strict mode' : 'encryption'} of`,
+          `keep ${setting}=${wasOn}, or run: ${serviceCommand(live, from, 'set')} --${isOn ? '' : 'no-'}${setting}`,
+        ),
+      );
+  }
   return violations;
 }
 

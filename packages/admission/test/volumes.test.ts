@@ -46,6 +46,8 @@ describe('the definition of a volume', () => {
     ['another node', edited('n2,10', 'n3,10'), /switch the disks/],
     ['another directory', edited('/srv/wiki', '/srv/other'), /keep directories=\/srv\/wiki/],
     ['a smaller size', edited('size=100', 'size=50'), /keep size=100/],
+    ['encryption', edited('size=100', 'size=100 encrypt=true'), /systole service set wiki --encrypt/],
+    ['the strict mode', edited('size=100', 'size=100 strict=true'), /systole service set wiki --strict/],
     ['no colocation', edited(/^colocation.*\n/m, ''), /let app, helper start without/],
     ['an optional order', edited('Mandatory', 'Optional'), /let app, helper start without/],
     ['a program outside the group', edited('wiki app helper', 'wiki helper'), /let app start without/],
@@ -63,6 +65,10 @@ describe('the definition of a volume', () => {
     ['the programs', edited(/helper/g, 'worker')],
   ])('any command may change %s', (_what, after) => {
     expect(refusal(live, after, other)).toBe('');
+  });
+
+  test.each(['encrypt', 'strict'])('a file that omits %s does not turn it off', (setting) => {
+    expect(refusal(edited('size=100', `size=100 ${setting}=true`), live, other)).toContain(`--no-${setting}`);
   });
 
   test('the volume of a renamed service belongs to the new name', () => {

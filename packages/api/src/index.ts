@@ -19,7 +19,14 @@ export type { FailoverRequirements, ServiceClients, ServiceData, ServiceInstance
 export * from './service-reload.ts';
 export * from './service-survey.ts';
 export * from './status.ts';
-export type { DirectoryFacts, DiskFacts, Ownership, StorageSurvey, StorageSurveyRequest } from './storage-survey.ts';
+export type {
+  DirectoryFacts,
+  DiskFacts,
+  EspTest,
+  Ownership,
+  StorageSurvey,
+  StorageSurveyRequest,
+} from './storage-survey.ts';
 export * from './takeover.ts';
 export type * from './status-finding.ts';
 export type * from './resilience.ts';

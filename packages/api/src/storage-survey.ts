@@ -2,6 +2,16 @@
 import { Type } from 'typebox';
 import { strictObject } from './strict-object.ts';
 
+/** One step of testing whether ESP passes between two members. Both must have finished a step before the next one begins. */
+export interface EspTest {
+  readonly step: 'prepare' | 'send' | 'finish';
+  /** A member that has neither address does nothing. */
+  readonly addresses: readonly string[];
+  readonly port: number;
+  /** 64 hexadecimal digits. It is used only for this test. */
+  readonly key: string;
+}
+
 export interface StorageSurveyRequest {
   /** A request with the same ID returns the result of the same inspection. */
   readonly id: string;
@@ -9,6 +19,7 @@ export interface StorageSurveyRequest {
   readonly disks: readonly string[];
   /** Also looks for unused disks. */
   readonly findsSpares?: boolean;
+  readonly espTest?: EspTest;
 }
 
 const paths = Type.Array(Type.String({ pattern: '^/', maxLength: 4096 }), { maxItems: 64 });
@@ -18,13 +29,25 @@ export const storageSurveySchema = strictObject({
   directories: paths,
   disks: paths,
   findsSpares: Type.Optional(Type.Boolean()),
+  espTest: Type.Optional(
+    strictObject({
+      step: Type.Enum(['prepare', 'send', 'finish']),
+      addresses: Type.Array(Type.String({ pattern: '^[0-9A-Fa-f.:]{2,45}$' }), { minItems: 2, maxItems: 2 }),
+      port: Type.Integer({ minimum: 1, maximum: 65_535 }),
+      key: Type.String({ pattern: '^[0-9a-f]{64}$' }),
+    }),
+  ),
 });
 
 export interface StorageSurvey {
   /** The kernel module and the packages that are missing. */
   readonly missing: readonly string[];
   /** Whether the kernel can encrypt a volume's replication. Undefined if the node's agent lacks that option and the strict mode. */
-  readonly encryption?: { readonly problem?: string };
+  readonly encryption?: {
+    readonly problem?: string;
+    /** After the last step of an `espTest`. */
+    readonly hasReceivedEsp?: boolean;
+  };
   /** In the order of the request. */
   readonly disks: readonly DiskFacts[];
   readonly spares: readonly DiskFacts[];

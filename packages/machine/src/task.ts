@@ -15,7 +15,7 @@ const { task, socket, state, agents } = (await json(process.stdin)) as {
 };
 try {
   const result = isVolumeTask(task)
-    ? runVolumeTask(task, agents)
+    ? await runVolumeTask(task, agents)
     : await runTask(task, { client: new Client(socketTransport(socket)), state });
   process.stdout.write(JSON.stringify(result ?? null));
 } catch (error) {

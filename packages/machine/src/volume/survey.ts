@@ -1,4 +1,4 @@
-/** Reports whether this machine can hold a copy of a volume, and what the service's directories contain. It changes nothing. */
+/** Reports whether this machine can hold a copy of a volume, and what the service's directories contain. */
 import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, statfsSync, statSync } from 'node:fs';
 import { release } from 'node:os';
 import { join, relative } from 'node:path';
@@ -7,6 +7,7 @@ import { defined } from '@systole/kernel';
 import { type AccountDatabase, localAccounts } from '@systole/linux/system/accounts';
 import { parentsOf } from '../system/parents.ts';
 import { attachedDisks, inspectDisk, spareDisks } from './disks.ts';
+import { surveyEncryption } from './ipsec.ts';
 import { attempt, ifPresent, isInstalled } from './programs.ts';
 import { mounts, type OpenFile, openFiles, writersOf } from './usage.ts';
 
@@ -15,7 +16,8 @@ const walkMs = 10_000;
 
 const packages = { drbdadm: 'drbd-utils', 'mkfs.ext4': 'e2fsprogs', wipefs: 'util-linux' };
 
-export function surveyStorage({ directories, disks, findsSpares }: StorageSurveyRequest): StorageSurvey {
+export async function surveyStorage(request: StorageSurveyRequest): Promise<StorageSurvey> {
+  const { directories, disks, findsSpares, espTest } = request;
   const files = openFiles();
   const hasModule = existsSync('/proc/drbd') || attempt('modprobe', '--dry-run', 'drbd').isOk;
   const resources = [
@@ -36,7 +38,7 @@ export function surveyStorage({ directories, disks, findsSpares }: StorageSurvey
         isInstalled(program) ? [] : `the package ${name} is not installed`,
       ),
     ],
-    encryption: testEncryption(),
+    encryption: await surveyEncryption(espTest),
     disks: disks.map((path) => inspectDisk(path, files)),
     spares: findsSpares === true ? spareDisks(files) : [],
     attached: attachedDisks(),
@@ -46,14 +48,6 @@ export function surveyStorage({ directories, disks, findsSpares }: StorageSurvey
     users: accountsIn('passwd'),
     groups: accountsIn('group'),
   };
-}
-
-/** Adds a key like those of the agent's `encryption.sh`, in a network namespace that disappears with the command. */
-function testEncryption(): NonNullable<StorageSurvey['encryption']> {
-  const key = `0x${'0'.repeat(64)}`;
-  const state = `src 127.0.0.1 dst 127.0.0.2 proto esp spi 256 mode transport replay-window 1024 flag esn enc cbc(aes) ${key} auth-trunc hmac(sha256) ${key} 128`;
-  const { isOk, message } = attempt('unshare', '--net', 'ip', 'xfrm', 'state', 'add', ...state.split(' '));
-  return isOk ? {} : { problem: message };
 }
 
 const accountsIn = (database: AccountDatabase): Readonly<Record<string, number>> =>

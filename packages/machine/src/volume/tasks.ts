@@ -7,7 +7,7 @@ import { needUnused } from './disks.ts';
 import { surveyStorage } from './survey.ts';
 import { exportData, importData } from './transfer.ts';
 
-export function runVolumeTask(task: VolumeTask, agents: string): StorageSurvey | void {
+export function runVolumeTask(task: VolumeTask, agents: string): Promise<StorageSurvey> | void {
   switch (task.name) {
     case 'volume-survey':
       return surveyStorage(task.input);

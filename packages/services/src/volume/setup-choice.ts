@@ -157,7 +157,7 @@ export function planSetup(choice: SetupChoice, { suffix, ids }: Fresh): VolumePl
   };
   const kept = pair.filter((one) => one.storage.directories.some(({ exists }) => exists)).map(({ node }) => node);
   const steps = [
-    `create the volume ${volume.clone} of ${formatSize(sizeMib * mib)} on ${pair.map(({ node }) => `${diskOn(storage, node)} of ${node}`).join(' and ')}, replicated over TCP port ${numbers.port}${volume.encrypt === true ? ', inside IPsec (the firewalls must allow IP protocol 50, ESP)' : ''}`,
+    `create the volume ${volume.clone} of ${formatSize(sizeMib * mib)} on ${pair.map(({ node }) => `${diskOn(storage, node)} of ${node}`).join(' and ')}, replicated over TCP port ${numbers.port}${volume.encrypt === true ? ', encrypted with IPsec' : ''}`,
     `copy ${directories.join(', ')} from ${from.node} (${describeData(from)}) to the volume, while ${name} is stopped`,
     ...candidates
       .filter((one) => one !== from && hasData(one))

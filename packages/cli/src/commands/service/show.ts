@@ -51,10 +51,16 @@ export async function show(context: Context, name: string): Promise<void> {
   const settings = withoutSecretSettings(readSettings(configuration, service));
   const { programs, addresses, isForking = false, ...rest } = settings;
   const { data, clients } = (await context.client.status()).services?.find((one) => one.name === name) ?? {};
-  const { directories = [], copies = [], sizeMib, port } = service.volume ?? {};
+  const { directories = [], copies = [], sizeMib, port, encrypt = false, strict = false } = service.volume ?? {};
   const ofVolume = [
     ...directories.map((path) => ['data', path]),
     ...copies.map(({ node, disk }) => ['disk', `${node}=${disk}`]),
+    ...(service.volume === undefined
+      ? []
+      : [
+          ['encrypt', encrypt ? 'yes' : 'no'],
+          ['strict', strict ? 'yes' : 'no'],
+        ]),
   ];
   const facts = {
     service: name,
@@ -63,7 +69,7 @@ export async function show(context: Context, name: string): Promise<void> {
     ...defined(rest),
     isForking,
     ...(service.volume !== undefined && {
-      volume: { directories, disks: copies.map(({ node, disk }) => ({ node, disk })), sizeMib, port },
+      volume: { directories, disks: copies.map(({ node, disk }) => ({ node, disk })), sizeMib, port, encrypt, strict },
     }),
     resources: service.ids,
     ...defined({ storage: data, clients }),

@@ -14,7 +14,7 @@ import { changeConfiguration, serviceCommand } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { announce } from './report.ts';
 import type { Outcome } from './volume-set.ts';
-import { needNoProblems } from './volume-setup.ts';
+import { needEsp, needNoProblems } from './volume-setup.ts';
 import { surveyStorage } from './volume-survey.ts';
 
 const pollMs = 1000;
@@ -70,12 +70,14 @@ async function needProtectable(context: Context, name: string, volume: Volume, a
   if (obstacle !== undefined) throw refused(`cannot change the volume of ${name}: ${obstacle}; see: systole status`);
   const found = await surveyStorage(context, name, { directories: [], disks: [] }, nodes);
   const pair = found.filter(({ node }) => nodes.includes(node));
+  const what = `change the volume of ${name}`;
   needNoProblems(
     context,
-    `change the volume of ${name}`,
+    what,
     byText(pair, (one) => protectionProblems(one, added)),
     [],
   );
+  if (added.encrypt === true) await needEsp(context, what, volume, volume.copies);
 }
 
 export async function protect(context: Context, name: string, wanted: VolumeProtection): Promise<Outcome> {

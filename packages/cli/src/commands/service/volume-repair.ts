@@ -26,7 +26,7 @@ import { announcing, commandLine, inTurn, runService, type Turn } from './proced
 import { announce, needSuccess } from './report.ts';
 import { warnOfMountPoints } from './volume-removal.ts';
 import { readDevice } from './volume-request.ts';
-import { needNoProblems } from './volume-setup.ts';
+import { needEsp, needNoProblems } from './volume-setup.ts';
 import { firewallProblems, newCopyId, newSuffix, surveyStorage } from './volume-survey.ts';
 
 export async function replaceCopy(
@@ -84,6 +84,7 @@ async function prepare(context: Context, request: Replacement) {
   const pair = [keeper, replacementNodes(facts).target];
   const blocked = isNewNode ? await firewallProblems(context, name, volume.port, pair, [to]) : [];
   needNoProblems(context, `replace the copy on ${from}`, problems, [...risks, ...blocked]);
+  if (isNewNode && volume.encrypt === true) await needEsp(context, `replace the copy on ${from}`, volume, pair);
   if (isNewNode && !old.isOnline) warnOfMountPoints(context, from);
   const isRunning = serviceRow(serviceNamed(cib.configuration, name), status).nodes.length > 0;
   return planReplacement(cib, facts, { id: newCopyId(), suffix: newSuffix(), isRunning });

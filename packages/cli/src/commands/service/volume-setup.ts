@@ -18,7 +18,7 @@ import type { Context } from '../../shell/context.ts';
 import { clusterSettings } from '../../shell/procedure.ts';
 import { fencingProblem } from './checks.ts';
 import { directoriesOf } from './volume-request.ts';
-import { firewallProblems, newCopyId, newSuffix, surveyStorage } from './volume-survey.ts';
+import { espProblems, firewallProblems, newCopyId, newSuffix, surveyStorage } from './volume-survey.ts';
 
 /** @throws SystoleError `refused`. With `--force`, the `risks` are only warnings. */
 export function needNoProblems(
@@ -30,6 +30,16 @@ export function needNoProblems(
   if (problems.length > 0 || (risks.length > 0 && !context.options.isForced))
     throw unchanged(what, [...problems, ...risks]);
   for (const text of risks) context.remark(`warning: ${text}`);
+}
+
+/** Call it after the other checks, which cover the kernels and the addresses. @throws SystoleError `refused` */
+export async function needEsp(
+  context: Context,
+  what: string,
+  { name, port }: Volume,
+  pair: Parameters<typeof espProblems>[3],
+): Promise<void> {
+  needNoProblems(context, what, await espProblems(context, name, port, pair), []);
 }
 
 /**
@@ -59,17 +69,17 @@ export async function planVolume(
   const nodes = choice.pair.map(({ node }) => node);
   const fencing = await fencingProblem(context, clusterOption(configuration, 'fencing-enabled') ? nodes : []);
   const { problems, risks } = setupObjections(choice);
+  const what = `replicate the data of ${name}`;
   needNoProblems(
     context,
-    `replicate the data of ${name}`,
+    what,
     [...clusterProblems(configuration, await clusterSettings(context), fencing), ...problems],
     [...risks, ...(await firewallProblems(context, name, choice.numbers.port, choice.pair, nodes))],
   );
   for (const text of spaceWarnings(choice.pair[0])) context.remark(`warning: ${text}`);
-  return planSetup(choice, {
-    suffix: newSuffix(),
-    ids: [newCopyId(), newCopyId()],
-  });
+  const plan = planSetup(choice, { suffix: newSuffix(), ids: [newCopyId(), newCopyId()] });
+  if (plan.volume.encrypt === true) await needEsp(context, what, plan.volume, choice.pair);
+  return plan;
 }
 
 /** For a repeated command. @throws SystoleError `refused` unless the service has the volume that the options describe. */

@@ -1,6 +1,6 @@
-/** Asks the members about their disks and directories, and tests the replication port between two of them. */
+/** Asks the members about their disks and directories, and tests the replication link between two of them. */
 import { randomBytes, randomUUID } from 'node:crypto';
-import type { StorageSurveyRequest } from '@systole/api';
+import type { EspTest, StorageSurveyRequest } from '@systole/api';
 import type { Volume } from '@systole/cib';
 import { indented } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
@@ -58,6 +58,34 @@ export async function firewallProblems(
     const advice = firewallAdvice(node, port).replace('UDP and TCP', 'TCP').replaceAll('\n', '\n    ');
     return `${other.node} cannot connect to port ${port} of ${node} (${address}), which replication needs.\n    ${advice}`;
   });
+}
+
+/** Sends encrypted packets in both directions, without touching a link that is in use. Both kernels must support IPsec. */
+export async function espProblems(
+  context: Context,
+  name: string,
+  port: number,
+  pair: readonly Pick<StorageNode, 'node' | 'address'>[],
+): Promise<readonly string[]> {
+  const nodes = pair.map(({ node }) => node);
+  const test = { addresses: pair.flatMap(({ address }) => address ?? []), port, key: randomBytes(32).toString('hex') };
+  const take = (step: EspTest['step']) =>
+    surveyStorage(context, name, { directories: [], disks: [], espTest: { ...test, step } }, nodes);
+  await take('prepare');
+  await take('send');
+  const found = await take('finish');
+  const blocked = nodes.filter(
+    (node) => found.find((one) => one.node === node)?.storage.encryption?.hasReceivedEsp !== true,
+  );
+  if (blocked.length === 0) return [];
+  const lines = [
+    `encrypted packets do not reach ${blocked.join(' and ')}. Allow IP protocol 50 (ESP) between ${test.addresses.join(' and ')}:`,
+    '  ufw:        ufw allow proto esp from ADDRESS to any',
+    '  firewalld:  firewall-cmd --permanent --add-protocol=esp && firewall-cmd --reload',
+    '  nftables:   nft insert rule inet filter input meta l4proto esp accept   # also in /etc/nftables.conf',
+    'Also check the firewall or security group of the hypervisor or cloud. If the network is trusted, use --no-encrypt',
+  ];
+  return [lines.join('\n    ')];
 }
 
 /** Names the original directories after the time at which they were replaced. */
