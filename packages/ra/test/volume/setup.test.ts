@@ -14,7 +14,7 @@ function initialized(): Machine {
 describe('initialize', () => {
   test("writes the copy's ID to an empty disk, and syncs it", () => {
     const node = withEmptyDisk();
-    expect(node.run('initialize').calls.at(-1)).toBe('sync /dev/sdb');
+    expect(node.run('initialize').calls.at(-1)).toBe('sync -d /dev/sdb');
     expect(node.disk()).toMatchObject({ id: ownId, state: 'Inconsistent' });
   });
 

@@ -200,18 +200,25 @@ const copy = (node: string, state: Partial<CopyState> = {}): CopyState => ({
   replication: undefined,
   ...state,
 });
-const broken = (cause: string) => ({ replication: { state: 'broken', cause } }) as const;
+const broken = (cause: string, ...codes: readonly string[]) =>
+  ({ replication: { state: 'broken', cause, codes } }) as const;
 
 describe('the copies', () => {
   const [lost, outdated] = [copy('n1', { isOnline: false, isSole: true }), copy('n2', broken('outdated'))];
 
   test('are replaced only while the other one is current', () => {
-    expect(replacementObstacle('wiki', lost, copy('n2', broken('incomplete')))).toMatch(/until it is in sync$/);
+    expect(replacementObstacle('wiki', lost, copy('n2', broken('incomplete', 'incomplete')))).toMatch(
+      /until it is in sync$/,
+    );
     expect(replacementObstacle('wiki', lost, outdated)).toMatch(/service promote wiki n2/);
-    const unattached = copy('n1', { isSole: true, ...broken('cannot attach /dev/vdb: busy') });
+    const unattached = copy('n1', { isSole: true, ...broken('cannot attach /dev/vdb: busy', 'cannot-attach') });
     expect(replacementObstacle('wiki', unattached, outdated)).not.toMatch(/promote/);
     expect(
-      replacementObstacle('wiki', copy('n1'), copy('n2', { isPrimary: true, ...broken('the disk has failed') })),
+      replacementObstacle(
+        'wiki',
+        copy('n1'),
+        copy('n2', { isPrimary: true, ...broken('the disk has failed', 'disk-failed') }),
+      ),
     ).toBeDefined();
     expect(replacementObstacle('wiki', outdated, copy('n1', { isPrimary: true }))).toBeUndefined();
   });
@@ -220,7 +227,9 @@ describe('the copies', () => {
     expect(promotionObstacle('wiki', outdated, lost)).toBeUndefined();
     expect(promotionObstacle('wiki', outdated, { ...lost, isUnclean: true })).toMatch(/not been fenced/);
     expect(promotionObstacle('wiki', outdated, copy('n1', { isPrimary: true }))).toMatch(/n1 is the primary/);
-    expect(promotionObstacle('wiki', copy('n2', broken('incomplete')), lost)).toMatch(/no usable file system/);
+    expect(promotionObstacle('wiki', copy('n2', broken('incomplete', 'incomplete')), lost)).toMatch(
+      /no usable file system/,
+    );
   });
 
   test('are compared only while they are in sync, and one is the primary', () => {
