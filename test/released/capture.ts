@@ -19,7 +19,7 @@ const configuration = `
 primitive power stonith:fence_netns params socket=POWER
 primitive app ocf:systole:dummy op monitor interval=10s
 location app-on-n2 app 50: n2
-property fencing-enabled=true
+property fencing-enabled=true fencing-action=off
 `;
 
 await using cluster = await openCluster(configuration, {

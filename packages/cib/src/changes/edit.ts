@@ -1,5 +1,6 @@
-/** One step of a change to the CIB. */
+/** The edits that a change to the CIB consists of. */
 
+/** A JSON value without null. */
 export type Json = string | number | boolean | readonly Json[] | { readonly [key: string]: Json };
 
 /** A path from the CIB's root. Each step is a field name or the id of a list element. */
