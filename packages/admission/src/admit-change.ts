@@ -10,6 +10,7 @@ import { checkChangedCib, newFormProblems, type Problem } from '@systole/cib/sch
 import { secondNames } from '@systole/language/edits/renamed-resources';
 import { abandonedNodes } from './abandoned-nodes.ts';
 import { droppedDataNodes } from './data-nodes.ts';
+import { addedHarm } from './harmful-settings.ts';
 import { unsatisfiable } from './lint/constraints.ts';
 import { addedFindings } from './lint/finding.ts';
 import { valueLengthViolations } from './lint/identifiers.ts';
@@ -154,6 +155,7 @@ function ruleViolations(
   return [
     ...addedViolations(old, configuration),
     ...(source?.origin.type === 'service' ? [] : droppedDataNodes(old, configuration)),
+    ...addedHarm(old, configuration),
     ...storedMasks(old, configuration),
     ...byMetadata,
     ...(validate === undefined

@@ -39,6 +39,22 @@ const refusal = (
     .errors.map(({ text, advice }) => `${text}; ${advice}`)
     .join('\n');
 
+test.for([
+  ['requires=nothing', edited('clone-max=2', 'clone-max=2 requires=nothing'), /may run twice/],
+  ['one instance', edited('clone-max=2', 'clone-max=1'), /not replicated/],
+  [
+    'method=cycle',
+    edited('node n3', 'node n3\nprimitive bmc stonith:fence_ipmilan params method=cycle'),
+    /may run twice/,
+  ],
+] as const)('a change that introduces %s must be forced, and later changes need not', ([, after, message]) => {
+  const errors = (from: Configuration, to: Configuration, facts: { override?: 'force' } = {}) =>
+    admitChange(cibOf(from), cibOf(to), { now: 0, ...facts }).errors.map(({ text }) => text);
+  expect(errors(live, after)).toEqual([expect.stringMatching(message)]);
+  expect(errors(live, after, { override: 'force' })).toEqual([]);
+  expect(errors(after, configured('primitive other Dummy', after))).toEqual([]);
+});
+
 describe('the definition of a volume', () => {
   test.each([
     ['deleting it', configured(`${nodes}\n${service}`), /would delete .*systole service remove wiki/],

@@ -17,7 +17,7 @@ import { root } from './tree/root.ts';
 
 async function main(args: readonly string[]): Promise<number> {
   const { format, wait } = readSettings();
-  const { options, words, warnings } = readOptions(args, {
+  const { options, words } = readOptions(args, {
     format: format === 'json' ? 'json' : 'text',
     waits: isYes(wait),
   });
@@ -28,9 +28,7 @@ async function main(args: readonly string[]): Promise<number> {
   if (options.display !== undefined) useDisplay(options.display);
   const context = new Context(options, terminal, await findSocket(options));
   context.interact = async (level) => (await import('./prompt/prompt.ts')).interact(context, root, level);
-  if (words.length > 0 || options.wantsHelp)
-    return await runWords(context, topOf(root), await unquoted(root, words), warnings);
-  for (const text of warnings) context.remark(text);
+  if (words.length > 0 || options.wantsHelp) return await runWords(context, topOf(root), await unquoted(root, words));
   if (options.file === undefined && terminal.isInteractive) return await context.interact();
   const { runScript } = await import('./interpreter/script.ts');
   return await runScript(context, root, options.file ?? '-');

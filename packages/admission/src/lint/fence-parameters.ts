@@ -1,4 +1,4 @@
-/** Warns about parameters of fence agents that make fencing unreliable, or that contradict each other. */
+/** Finds parameters of fence agents that make fencing unreliable, or that contradict each other. */
 import { clusterOption, type Configuration, readHostMap } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { type DeviceDefinition, familyOf, fixedTarget, isSingleMachine, usesCycle } from '@systole/stonith/devices';

@@ -20,14 +20,21 @@ import { warning } from './violation.ts';
 export function volumeHazards(configuration: Configuration, facts: QuorumFacts): readonly Finding[] {
   const volumes = volumesOf(configuration);
   const services = volumes.length === 0 ? [] : servicesOfConfiguration(configuration);
-  return volumes.flatMap((volume) => [
-    ...cloneSettings(configuration, volume),
-    ...copies(configuration, volume),
-    ...conflicts(volume, volumes),
-    ...services.filter(({ tops }) => tops.includes(volume.clone)).flatMap((one) => ties(configuration, one, volume)),
-    ...splitBrainHazards(configuration, volume, facts),
-  ]);
+  return [
+    ...harmfulVolumeSettings(configuration),
+    ...volumes.flatMap((volume) => [
+      ...copies(configuration, volume),
+      ...services.filter(({ tops }) => tops.includes(volume.clone)).flatMap((one) => ties(configuration, one, volume)),
+      ...splitBrainHazards(configuration, volume, facts),
+    ]),
+  ];
 }
+
+export const harmfulVolumeSettings = (configuration: Configuration): readonly Finding[] =>
+  volumesOf(configuration).flatMap((volume, _, all) => [
+    ...cloneSettings(configuration, volume),
+    ...conflicts(volume, all),
+  ]);
 
 function cloneSettings({ resources }: Configuration, { clone }: Volume): readonly Finding[] {
   const meta = unconditionalValues(resources.find(({ id }) => id === clone)?.meta ?? []);

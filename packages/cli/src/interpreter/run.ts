@@ -1,30 +1,22 @@
 /** Looks up a command in the command tree, validates its arguments and runs it. */
 import { SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/text/suggest';
-import { repeatedOptions } from '../shell/command-options.ts';
+import { refuseRepeatedOptions } from '../shell/command-options.ts';
 import type { Context } from '../shell/context.ts';
 import { DryRunStop } from '../shell/dry-run.ts';
 import { exitStatus, UsageError } from '../shell/failure.ts';
 import { type Command, isLevel, type Level, type Position, usageText } from './command-tree.ts';
 import { find, helpAsked } from './find.ts';
 
-/** Runs a command line. `warnings` are about its global options. @returns the exit status. */
-export async function runWords(
-  context: Context,
-  from: Position,
-  words: readonly string[],
-  warnings: readonly string[] = [],
-): Promise<number> {
+/** Runs a command line. @returns the exit status. */
+export async function runWords(context: Context, from: Position, words: readonly string[]): Promise<number> {
   const { root } = from;
   const asked = helpAsked(from, words);
   if (asked !== undefined) return await explain(context, root, asked);
   const { entry, path, rest } = find(from, words);
-  const warn = (): void => {
-    for (const text of [...warnings, ...repeatedOptions(rest, entry.options)]) context.remark(text);
-  };
+  refuseRepeatedOptions(rest, entry.options);
   if (isLevel(entry)) {
     if (context.options.wantsHelp || entry.alone === undefined) return await explain(context, root, path);
-    warn();
     return (await entry.alone(context, rest, root)) ?? exitStatus.done;
   }
   if (context.options.wantsHelp && entry.ignoresHelpOption !== true)
@@ -35,7 +27,6 @@ export async function runWords(
   context.hasAnswered = false;
   context.committed = undefined;
   context.remarks = [];
-  warn();
   const run = async (): Promise<number | void> => {
     try {
       if (entry.changesMachine !== true || !context.options.isDryRun) return await entry.run(context, rest, root);

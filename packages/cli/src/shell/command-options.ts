@@ -55,22 +55,21 @@ export function readCommandOptions<Table extends readonly Option[]>(
   }
 }
 
-/** Warns of each name that occurs more than once. It quotes no value, because that may be a secret. */
-export const repetitionWarnings = (names: readonly string[]): readonly string[] =>
-  [...Map.groupBy(names, (name) => name)]
-    .filter(([, uses]) => uses.length > 1)
-    .map(
-      ([name, uses]) => `warning: --${name} takes one value, but is given ${uses.length} times; the last value is used`,
-    );
+/** @throws UsageError if an option has two different values. It quotes neither, because they may be secrets. */
+export function refuseConflicts(
+  given: readonly { readonly name: string; readonly value?: string | undefined }[],
+): void {
+  for (const [name, uses] of Map.groupBy(given, (one) => one.name))
+    if (new Set(uses.map(({ value }) => value)).size > 1)
+      throw new UsageError(`--${name} takes one value, but is given ${uses.length} times`);
+}
 
-/** The warnings for repeated options that take one value. Other mistakes are left to the command's own parsing. */
-export function repeatedOptions(args: readonly string[], table: readonly Option[] = []): readonly string[] {
+/** Checks only the options that take one value. Other mistakes are left to the command's own parsing. */
+export function refuseRepeatedOptions(args: readonly string[], table: readonly Option[] = []): void {
   const options = parserOptions(table);
   const takesOneValue = (name: string): boolean => options[name]?.type === 'string' && options[name].multiple !== true;
   const { tokens } = parseArgs({ args: [...args], options, strict: false, tokens: true });
-  return repetitionWarnings(
-    tokens.flatMap((one) => (one.kind === 'option' && takesOneValue(one.name) ? one.name : [])),
-  );
+  refuseConflicts(tokens.flatMap((one) => (one.kind === 'option' && takesOneValue(one.name) ? one : [])));
 }
 
 /** For commands whose arguments may begin with a hyphen, such as `-inf:`. Anything but an option is a positional. */

@@ -1,7 +1,7 @@
 /** Global options. They may appear anywhere on the command line before `--`. */
 import { defined } from '@systole/kernel';
 import { durationArgument } from './arguments.ts';
-import { repetitionWarnings } from './command-options.ts';
+import { refuseConflicts } from './command-options.ts';
 import { UsageError } from './failure.ts';
 
 export interface GlobalOptions {
@@ -67,10 +67,9 @@ export function readOptions(
 ): {
   readonly options: GlobalOptions;
   readonly words: readonly string[];
-  readonly warnings: readonly string[];
 } {
   const words: string[] = [];
-  const given: string[] = [];
+  const given: { name: string; value: string }[] = [];
   const values: { -readonly [Name in 'socket' | 'config' | 'format' | 'file' | 'cib' | 'display']?: string } = {};
   let waitMs: number | undefined = defaults.waits === true ? WAIT_MS : undefined;
   const flags = { isForced: false, isDryRun: false, wantsHelp: false, wantsVersion: false };
@@ -88,7 +87,7 @@ export function readOptions(
       const value = equals === -1 ? args[at] : arg.slice(equals + 1);
       if (value === undefined) throw new UsageError(`${name} requires a value`);
       values[key] = value;
-      given.push(key);
+      given.push({ name: key, value });
     } else if (name === '--wait' || arg === '-w')
       waitMs = equals === -1 ? WAIT_MS : durationArgument(arg.slice(equals + 1), '--wait');
     else if (arg === '--json') values.format = 'json';
@@ -98,6 +97,7 @@ export function readOptions(
     else if (arg === '--version') flags.wantsVersion = true;
     else words.push(arg);
   }
+  refuseConflicts(given);
   const { format = defaults.format ?? 'text', ...others } = values;
   if (format !== 'text' && format !== 'json') throw new UsageError(`--format must be text or json, not "${format}"`);
   const { display = 'color' } = values;
@@ -106,6 +106,5 @@ export function readOptions(
   return {
     options: { ...others, format, ...defined({ waitMs }), ...flags },
     words,
-    warnings: repetitionWarnings(given),
   };
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { repeatedOptions } from '../../src/shell/command-options.ts';
+import { refuseRepeatedOptions } from '../../src/shell/command-options.ts';
 import { UsageError } from '../../src/shell/failure.ts';
 import { readOptions } from '../../src/shell/options.ts';
 
@@ -33,19 +33,14 @@ describe('options', () => {
   });
 });
 
-test('an option that takes one value warns when it is repeated, and the last value is used', () => {
+test('an option that takes one value is refused with two different values', () => {
   const table = [
     ['--check URL', ''],
     ['--env PAIR', '', 'repeatable'],
     ['--stateless', ''],
   ] as const;
-  const warnings = (line: string) => repeatedOptions(line.split(' '), table);
-  expect(warnings('web --check a --check=b --unknown')).toEqual([
-    'warning: --check takes one value, but is given 2 times; the last value is used',
-  ]);
-  expect(warnings('web --check a --env A=1 --env B=2 --stateless --stateless -inf: n1')).toEqual([]);
-  expect(readOptions(['-c', 'a', '--cib', 'b'])).toMatchObject({
-    options: { cib: 'b' },
-    warnings: [expect.stringContaining('--cib takes one value')],
-  });
+  const check = (line: string) => () => refuseRepeatedOptions(line.split(' '), table);
+  expect(check('web --check a --check=b --unknown')).toThrow('--check takes one value, but is given 2 times');
+  expect(check('web --check a --check=a --env A=1 --env B=2 --stateless --stateless -inf: n1')).not.toThrow();
+  expect(() => readOptions(['-c', 'a', '--cib', 'b'])).toThrow('--cib takes one value');
 });

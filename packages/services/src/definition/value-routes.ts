@@ -1,7 +1,7 @@
 /** Finds the parts of a service on which a parameter or a meta attribute that is given under its name takes effect. */
 import type { AgentLookup } from '@systole/admission/lint/parameters';
 import { allPrimitives, type Configuration, type Primitive, servicesOfConfiguration } from '@systole/cib';
-import { sh } from '@systole/kernel';
+import { sh, SystoleError } from '@systole/kernel';
 import { layoutOf, metaOf, parameterOf } from './settings.ts';
 
 export interface Value {
@@ -77,10 +77,10 @@ export function routeParameter(configuration: Configuration, value: Value, descr
   // An agent from elsewhere may read parameters that it does not declare.
   if (members.some(({ agent }) => agent === undefined || (agent.class === 'ocf' && agent.provider !== 'systole')))
     return { ids: [subject] };
-  return {
-    ids: [subject],
-    remark: `warning: this has no effect, because no part of ${subject} has a parameter ${name}. For its settings, run: ${sh`systole service show ${subject}`}`,
-  };
+  throw new SystoleError(
+    'invalid',
+    `no part of ${subject} has a parameter ${name}. For its settings, run: ${sh`systole service show ${subject}`}`,
+  );
 }
 
 /** An agent that cannot be described may have any parameter. */

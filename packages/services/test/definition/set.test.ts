@@ -194,11 +194,10 @@ describe("a value under a service's name", () => {
     expect(routeMeta(web, value('clone-max'))).toEqual({ ids: ['web'] });
   });
 
-  test('is reported if a part overrides it, or if no part would use it', () => {
+  test('is reported if a part overrides it, and refused if no part would use it', () => {
     const own = fitted(web, 'test', 'primitive p systemd:p meta priority=1\ngroup g p');
     expect(routeMeta(own, { ...value('priority'), subject: 'g' }).remark).toContain('does not affect p');
-    const unused = routeParameter(own, { ...value('port'), subject: 'g' }, noMetadata);
-    expect(unused).toEqual({ ids: ['g'], remark: expect.stringMatching(/^warning: .* no part of g/) as string });
+    expect(() => routeParameter(own, { ...value('port'), subject: 'g' }, noMetadata)).toThrow('no part of g');
   });
 
   test('is stored with a warning if several parts have their own', () => {
