@@ -14,15 +14,31 @@ const addressOf = (draft: Draft, ip: string | undefined): Item | undefined =>
       item.kind === 'primitive' && item.value.agent?.class !== 'stonith' && readValue(item, 'parameters', 'ip') === ip,
   );
 
-function howToMove(draft: Draft, resource: string, ip: string | undefined, node: string): string {
+/** The options that create the same pair again. */
+function optionsOf(server: Item, clone: string, address: Item | undefined): readonly string[] {
+  const parameter = (name: string): string => readValue(server, 'parameters', name) ?? '';
+  const [prefix, nic] = ['cidr_netmask', 'nic'].map((name) => address && readValue(address, 'parameters', name));
+  return [
+    ['--ip', parameter('master_ip') + (prefix === undefined ? '' : `/${prefix}`)],
+    nic === undefined ? [] : ['--nic', nic],
+    clone === idsFor({})[0] ? [] : ['--name', clone],
+    parseBoolean(parameter('strict_sync')) === true ? '--strict' : [],
+    parseBoolean(parameter('require_tls')) === false ? '--no-tls' : [],
+  ].flat();
+}
+
+const shellWords = (words: readonly string[]): string => words.map((word) => sh`${word}`).join(' ');
+
+function howToMove(draft: Draft, resource: string, node: string): string {
+  const server = draft.need(resource);
   const clone = draft.containerOf(resource)?.id ?? resource;
-  const ids = [clone, resource, addressOf(draft, ip)?.id ?? []].flat();
+  const address = addressOf(draft, readValue(server, 'parameters', 'master_ip'));
   return [
     'To replace a lost machine under the same name, which causes no outage, see "systole help cluster replace".',
     `To use ${node} instead, create the pair again. This keeps the data, and restarts the database. On the primary, run:`,
     sh`  systole --wait resource stop ${clone}`,
-    `  systole --wait configure delete ${ids.map((id) => sh`${id}`).join(' ')}`,
-    sh`  systole postgresql setup --ip ${ip ?? ''} --standby ${node}`,
+    `  systole --wait configure delete ${shellWords([clone, resource, address?.id ?? []].flat())}`,
+    `  systole postgresql setup ${shellWords([...optionsOf(server, clone, address), '--standby', node])}`,
     `Then run "systole postgresql setup" on ${node}.`,
   ].join('\n');
 }
@@ -41,7 +57,7 @@ export function refuseOtherOptions(draft: Draft, pair: Pair, standby: string, op
     throw refusal(
       [self, peer].includes(options.standby)
         ? sh`${options.standby} is the primary; for a switchover, run: systole resource move ${clone} ${standby}`
-        : `${clone} runs on ${self} and ${peer}, and --standby cannot change that.\n${howToMove(draft, primitive.id, ip, options.standby)}`,
+        : `${clone} runs on ${self} and ${peer}, and --standby cannot change that.\n${howToMove(draft, primitive.id, options.standby)}`,
     );
   }
   const address = addressOf(draft, ip);
@@ -67,6 +83,6 @@ export function refuseThirdNode(draft: Draft, self: string, { ip }: SetupOptions
   throw new SystoleError(
     'refused',
     `${pair.id} runs on ${pair.nodes.join(' and ')}, and cannot have a third server. For a separate pair, specify another address with --ip.\n` +
-      howToMove(draft, pair.id, pair.parameters.get('master_ip'), self),
+      howToMove(draft, pair.id, self),
   );
 }

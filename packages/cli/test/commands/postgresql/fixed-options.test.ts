@@ -1,0 +1,45 @@
+/** No option of `postgresql setup` is ignored for a pair that already exists. */
+import { Draft } from '@systole/language/draft/draft';
+import { expect, test } from 'vitest';
+import { refuseOtherOptions, refuseThirdNode } from '../../../src/commands/postgresql/fixed-options.ts';
+import { findPair } from '../../../src/commands/postgresql/pair.ts';
+import type { SetupOptions } from '../../../src/commands/postgresql/resources.ts';
+import { configured } from '../../support.ts';
+
+const draft = new Draft(
+  configured(`node 1: n1
+node 2: n2
+node 3: n3
+primitive shop-server ocf:systole:pgsql params node_list="n1 n2" master_ip=10.0.0.9 strict_sync=true require_tls=true
+clone shop shop-server meta promotable=true
+primitive shop-ip ocf:systole:vip params ip=10.0.0.9 cidr_netmask=24 nic=eth1`),
+);
+
+function onPrimary(options: SetupOptions): void {
+  const pair = findPair(draft, 'n1', undefined);
+  if (pair === undefined) throw new Error('n1 has no server');
+  refuseOtherOptions(draft, pair, 'n2', options);
+}
+
+test('options that describe the pair are accepted', () => {
+  expect(() => onPrimary({ ip: '10.0.0.9/24', nic: 'eth1', name: 'shop', standby: 'n2' })).not.toThrow();
+});
+
+test.each<readonly [SetupOptions, string]>([
+  [{ ip: '10.0.0.8' }, 'already uses the address 10.0.0.9'],
+  [{ ip: '10.0.0.9/16' }, 'resource param shop-ip set cidr_netmask 16'],
+  [{ nic: 'eth0' }, 'resource param shop-ip set nic eth0'],
+  [{ name: 'other' }, 'already belongs to shop'],
+  [{ 'no-tls': true }, 'resource param shop-server set require_tls false'],
+  [{ standby: 'n1' }, 'resource move shop n2'],
+  [{ standby: 'n3' }, 'configure delete shop shop-server shop-ip\n'],
+  [{ standby: 'n3' }, 'postgresql setup --ip 10.0.0.9/24 --nic eth1 --name shop --strict --standby n3\n'],
+])('%o is refused with "%s"', (options, text) => {
+  expect(() => onPrimary(options)).toThrow(text);
+});
+
+test('a third node can only begin a pair with another address', () => {
+  for (const options of [{}, { ip: '10.0.0.9/24' }])
+    expect(() => refuseThirdNode(draft, 'n3', options)).toThrow('cannot have a third server');
+  expect(() => refuseThirdNode(draft, 'n3', { ip: '10.0.0.8' })).not.toThrow();
+});
