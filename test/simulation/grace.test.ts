@@ -1,4 +1,5 @@
 /** `fencing-grace`: behavior during a pause in the situations that law S26 does not cover. */
+import { defaultGraceMs } from '@systole/cib';
 import { type ClusterSettings, type Fault, run, shipped } from '@systole/simulator';
 import { expect, test } from 'vitest';
 import { plan } from './plan.ts';
@@ -183,4 +184,19 @@ test('a restarted daemon ends the wait as soon as it has joined', () => {
 test('watchdog fencing takes no longer with a grace period', () => {
   const cut = [[0, { kind: 'power', node: 1, forMs: 12_000 }]] as const;
   expect(simulate(cut, { watchdog: true, graceMs: 35_000 }).first(/agent start of web/)).toBeLessThan(8.6);
+});
+
+test.for([
+  { nodes: 3 },
+  { nodes: 3, multicast: true },
+  { nodes: 2, quorum: 'twoNode' },
+  { nodes: 2, quorum: 'arbiter' },
+] as const)('by default, a network outage of just under 3 s stops nothing: %o', (settings) => {
+  const outage = [1, 2].map((node) => [0, { kind: 'partition', side: [node], forMs: 2999 }] as const);
+  expect(simulate(outage, { ...settings, graceMs: defaultGraceMs }).harm).toEqual([]);
+});
+
+test('by default, a power cut is not waited for', () => {
+  const { first } = simulate([[0, { kind: 'power', node: 1, forMs: 8000 }]], { graceMs: defaultGraceMs });
+  expect(first(/fencing\.requested/)).toBeLessThan(0.6);
 });

@@ -37,7 +37,7 @@ const withoutPowerState: ReadonlySet<string> = new Set([
 
 export function grace(configuration: Configuration): readonly Finding[] {
   const graceMs = clusterOption(configuration, 'fencing-grace');
-  if (graceMs === 0) return [];
+  if (graceMs === 0 || !hasGraceSetting(configuration)) return [];
   const obstacle = graceObstacle(configuration);
   // `cluster init` sets a grace period on virtual machines. A cluster that needs no fencing loses nothing by ignoring it.
   if (obstacle === 'fencingDisabled' && clusterRecoveryClass(configuration) !== 'exclusive') return [];
@@ -82,7 +82,7 @@ export function missingGrace(configuration: Configuration, platform: Platform | 
     {
       level: 'warning',
       text: `this node is a virtual machine (${platform.name}) and fencing-grace is not set: a snapshot or live migration can get it fenced`,
-      advice: `systole configure property fencing-grace=${platform.graceMs / 1000}s (0 accepts the risk)`,
+      advice: `systole configure property fencing-grace=${platform.graceMs / 1000}s (any explicit value ends this warning)`,
     },
   ];
 }

@@ -8,10 +8,12 @@ import {
   type Cib,
   clusterOption,
   type Configuration,
+  defaultGraceMs,
   fencingGraceMs,
   operationAttributes,
   optionValue,
   type Primitive,
+  quorumWaitMaxMs,
   recoveryClass,
   type Resource,
   resourceIdOf,
@@ -36,7 +38,7 @@ export function stopLimit(
   const keepsQuorum = members.length < 2 || (quorum.isTwoNode === true && quorum.device === undefined);
   if (watchdogMs === 0 || keepsQuorum || clusterOption(configuration, 'no-quorum-policy') !== 'stop') return undefined;
   const graceMs = fencingGraceMs(configuration);
-  return { limitMs: watchdogMs - Math.min(graceMs, watchdogMs / 2), watchdogMs, graceMs };
+  return { limitMs: watchdogMs - Math.min(graceMs, quorumWaitMaxMs(watchdogMs)), watchdogMs, graceMs };
 }
 
 const seconds = (ms: number): string => `${Math.round(ms / 100) / 10} s`;
@@ -47,7 +49,7 @@ const describeLimit = ({ limitMs }: StopLimit): string =>
 /** `stopMs` is how long the service is known to need, and `evidence` says how that is known. */
 export function slowStop(id: string, stopMs: number, evidence: string, limit: StopLimit): Finding | undefined {
   if (stopMs <= limit.limitMs) return undefined;
-  const watchdogS = Math.floor((stopMs + Math.min(limit.graceMs, stopMs)) / 1000) + 1;
+  const watchdogS = Math.floor((stopMs + Math.min(limit.graceMs, Math.max(stopMs, defaultGraceMs))) / 1000) + 1;
   return {
     level: 'warning',
     id,

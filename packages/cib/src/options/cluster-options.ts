@@ -30,8 +30,9 @@ export const clusterOptions = {
   },
   'fencing-grace': {
     type: duration,
-    default: '0',
-    help: 'How long to wait for a lost node that is still powered on, such as a paused virtual machine, before fencing it',
+    // Outlasts a network outage of 3 s, and the time that the nodes then need to rejoin.
+    default: '3250ms',
+    help: 'How long to wait for a lost node that is still powered on, as in a network outage or a pause, before fencing it',
   },
   'unfenced-wait-max': {
     type: duration,

@@ -1,7 +1,8 @@
 /** Whether `fencing-grace` applies to a configuration. The cluster and `verify` both use this rule. */
 import { formatDuration } from '@systole/kernel';
 import type { Configuration } from '../model/configuration.ts';
-import { bootstrapSetId, clusterOption, readClusterOptions } from './read.ts';
+import { clusterOptions } from './cluster-options.ts';
+import { bootstrapSetId, clusterOption, optionValue, readClusterOptions } from './read.ts';
 
 /**
  * - `fencingDisabled`: a node without quorum must stop its resources immediately, because nothing else will.
@@ -14,11 +15,23 @@ export function graceObstacle(configuration: Configuration): GraceObstacle | und
   return configuration.constraints.some(({ kind }) => kind === 'ticket') ? 'tickets' : undefined;
 }
 
-/** The effective grace period; 0 if none is set or it cannot apply. */
+/** The effective grace period; 0 if it is turned off or cannot apply. */
 export function fencingGraceMs(configuration: Configuration): number {
   const graceMs = clusterOption(configuration, 'fencing-grace');
   return graceMs === 0 || graceObstacle(configuration) !== undefined ? 0 : graceMs;
 }
+
+export const defaultGraceMs = optionValue(clusterOptions['fencing-grace'], undefined);
+
+/** What the default grace period leaves of the shortest recommended watchdog timeout, 5 s. */
+const stopTimeMinMs = 1750;
+
+/**
+ * How long a node without quorum may postpone `no-quorum-policy`, while its watchdog is not fed. It keeps half of the
+ * timeout to stop its resources, or less if that is needed to outlast a short network outage.
+ */
+export const quorumWaitMaxMs = (watchdogMs: number): number =>
+  Math.max(Math.floor(watchdogMs / 2), Math.min(defaultGraceMs, watchdogMs - stopTimeMinMs));
 
 /** Whether the operator has set `fencing-grace` to any value, including 0. */
 export const hasGraceSetting = (configuration: Configuration): boolean =>

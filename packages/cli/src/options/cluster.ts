@@ -37,7 +37,7 @@ export const initOptions = [
   [
     '--fencing-grace DURATION',
     'how long a lost node has to return before it is fenced (default: chosen for the platform on virtual ' +
-      'machines, otherwise none)',
+      'machines, otherwise 3250ms)',
   ],
 ] as const;
 

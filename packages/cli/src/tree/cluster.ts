@@ -33,7 +33,7 @@ export const cluster: Level = {
       details:
         'Writes the configuration file and a new cluster key, and prints the join command for the other machines.\n\n' +
         'With --watchdog or --start, that is all: the daemon starts now and at boot, and the cluster grows as machines join. ' +
-        'The watchdog timeout is the grace period, and at least 5 s. A failover that needs fencing takes twice that, plus 2 s.\n\n' +
+        'The watchdog timeout is 8 s on a physical machine; otherwise, or with --fencing-grace, it is the grace period, and at least 5 s. A failover that needs fencing takes twice that, plus 2 s.\n\n' +
         'Without them, only the files are written. List all nodes with --nodes, and start each with "systole cluster start".',
       options: initOptions,
       examples: [

@@ -12,6 +12,7 @@ import {
   fencingGraceMs,
   machineName,
   type NodeState,
+  quorumWaitMaxMs,
   reportedWatchdogMs,
   watchdogTimeoutMs,
 } from '@systole/cib';
@@ -98,7 +99,7 @@ export class FencingGrace {
 
   /**
    * Until when a partition without quorum postpones `no-quorum-policy`; undefined if it does not. This is safe because the
-   * other side starts nothing before it has fenced. A node with a watchdog keeps half of the timeout to stop its resources.
+   * other side starts nothing before it has fenced. A node with a watchdog keeps part of the timeout to stop its resources.
    */
   quorumWait(): QuorumWait | undefined {
     this.#follow();
@@ -114,7 +115,7 @@ export class FencingGrace {
     if (since !== undefined)
       waits.push({ since, until: later(since, fencingGraceMs(configuration)), reason: 'quorum may return' });
     const { watchdogMs = 0 } = options;
-    const limitMs = watchdogMs === 0 ? Infinity : Math.floor(watchdogMs / 2);
+    const limitMs = watchdogMs === 0 ? Infinity : quorumWaitMaxMs(watchdogMs);
     return waits
       .map((wait) => ({ ...wait, until: later(wait.since, Math.min(limitMs, elapsed(wait.since, wait.until))) }))
       .filter(({ until }) => until > context.now)

@@ -2,6 +2,7 @@
 import {
   type Alert,
   type Configuration,
+  defaultGraceMs,
   emptyConfiguration,
   linkProblemPrefix,
   type Primitive,
@@ -288,7 +289,7 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
     'stonith-timeout': disks.length > 0 ? '15s' : '10s',
     'cluster-recheck-interval': settings.selfHealing === true ? '15min' : '15s',
     ...(fenceDelay === 'priority' ? { 'priority-fencing-delay': '5' } : {}),
-    ...(settings.graceMs === undefined ? {} : { 'fencing-grace': `${settings.graceMs}ms` }),
+    ...(settings.graceMs === defaultGraceMs ? {} : { 'fencing-grace': `${settings.graceMs ?? 0}ms` }),
     ...(remotes === 0 ? {} : { 'systole-remote-nodes': 'true' }),
     ...(resources.every(({ guest }) => guest === undefined) ? {} : { 'systole-guest-nodes': 'true' }),
     ...(fencing && watchdog ? { 'stonith-watchdog-timeout': `${2 * WATCHDOG_MS}ms` } : {}),

@@ -2,6 +2,7 @@
  * Gives some clusters a fencing grace period. Half of those plans start with pauses shorter than the grace period and a
  * power cut, before any other fault, so that law S26 can check exactly what must and must not happen.
  */
+import { defaultGraceMs } from '@systole/cib';
 import { between, pick, share } from '../determinism/random-choices.ts';
 import { type FaultPlan, type PlanEntry, withPrelude } from './fault-plan.ts';
 import { outsideMachines, startupMs } from './settings.ts';
@@ -13,7 +14,7 @@ const recoveryMs = 8000;
 export function withGrace(plan: FaultPlan, isForced: boolean): FaultPlan {
   const { seed } = plan;
   if (!isForced && share(seed, 'grace') >= graceShare) return plan;
-  const graceMs = plan.settings.graceMs ?? pick([3000, 8000, 20_000, 35_000], seed, 'graceMs');
+  const graceMs = plan.settings.graceMs ?? pick([defaultGraceMs, 8000, 20_000, 35_000], seed, 'graceMs');
   const settings = { ...plan.settings, graceMs };
   if (share(seed, 'gracePrologue') < 0.5) return { ...plan, settings };
 

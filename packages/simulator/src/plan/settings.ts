@@ -84,7 +84,7 @@ export interface ClusterSettings {
   readonly fenceDelay?: FenceDelay;
   /** Agents set one promotion score, and leave it when they stop. No attribute changes during a recovery, so none causes a new plan. */
   readonly hasFixedScores?: boolean;
-  /** `fencing-grace`. Default: none. */
+  /** `fencing-grace`; 0 if absent. The property's default value is left unset in the CIB. */
   readonly graceMs?: number;
   readonly noQuorumPolicy: 'stop' | 'freeze' | 'demote' | 'suicide' | 'ignore';
   readonly quorum:

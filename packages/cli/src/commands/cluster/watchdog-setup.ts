@@ -7,6 +7,8 @@ import { runFileSync } from '@systole/machine/system/run-file';
 
 /** A shorter watchdog would reset a machine that is merely busy. */
 const watchdogMinS = 5;
+/** With the default grace period, this leaves the services of a node without quorum almost 5 s to stop. */
+const defaultWatchdogS = 8;
 /** The longest time for which a lost node may still believe that it has quorum: `suspect_max` of the default timing. */
 const detectionS = 2;
 
@@ -20,8 +22,8 @@ export interface WatchdogTimeouts {
  * The watchdog must outlast a pause that the grace period allows. The other nodes wait twice as long, because a lost node
  * may feed its watchdog for one more timeout, and because `softdog` stands still while its machine is paused.
  */
-export function watchdogTimeouts(graceMs = 0): WatchdogTimeouts {
-  const watchdogS = Math.max(watchdogMinS, Math.ceil(graceMs / 1000));
+export function watchdogTimeouts(graceMs?: number): WatchdogTimeouts {
+  const watchdogS = graceMs === undefined ? defaultWatchdogS : Math.max(watchdogMinS, Math.ceil(graceMs / 1000));
   return { watchdogS, fencingS: 2 * watchdogS + detectionS };
 }
 

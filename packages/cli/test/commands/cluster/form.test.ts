@@ -9,7 +9,7 @@ import { addressCandidates } from '../../../src/commands/cluster/local-address.t
 import { checkArmed, watchdogTimeouts } from '../../../src/commands/cluster/watchdog-setup.ts';
 
 test.for([
-  [undefined, 5, 12],
+  [undefined, 8, 18],
   [2000, 5, 12],
   [15_000, 15, 32],
   [35_500, 36, 74],

@@ -6,7 +6,7 @@
  * stop or a delay. A stateless resource has no grace period: it starts on another node immediately. The instances of a
  * clone have nowhere to go, so they are not exempt.
  */
-import { type Cib, hasGraceSetting, type NodeState } from '@systole/cib';
+import { type Cib, clusterOption, defaultGraceMs, hasGraceSetting, type NodeState } from '@systole/cib';
 import type { Fault } from '../../plan/fault.ts';
 import { type ClusterSettings, hasWatchdogs } from '../../plan/settings.ts';
 import { WATCHDOG_MS } from '../../world/machines/machine-control.ts';
@@ -24,19 +24,30 @@ const powerCheckMs = 500;
 
 export const graceLaws = (settings: ClusterSettings): readonly Law[] =>
   settings.graceMs === undefined || !settings.fencing
-    ? [hasNoGracePeriod]
+    ? [hasNoGracePeriod()]
     : [waitsForLostNodes(settings), pauseRestartsNothing(settings), powerCutIsNotWaitedFor(settings)];
 
 /** Without fencing, only a prompt stop on the other side of a partition prevents a second copy. */
-const hasNoGracePeriod: Law = {
-  id,
-  statement: 'there is no grace period unless it is configured and fencing is enabled',
-  see: (event, world) => {
-    const effect = event.type === 'seen' ? event.seen.effect : undefined;
-    if (event.type !== 'seen' || effect?.type !== 'report' || effect.event !== 'grace.started') return undefined;
-    return `${world.nameOf(event.machine)} begins a grace period, which must not apply in this cluster`;
-  },
-};
+function hasNoGracePeriod(): Law {
+  /** The daemons that have the operator's configuration. Until then, the default applies. */
+  const configured = new Set<number>();
+  return {
+    id,
+    statement: 'there is no grace period if it is turned off or fencing is disabled',
+    see: (event, world) => {
+      if (event.type !== 'seen' || event.seen.part !== 'crm') return undefined;
+      const { effect } = event.seen;
+      if (effect.type === 'cibChanged') {
+        const { configuration } = effect.after;
+        const isOff = hasGraceSetting(configuration) || !clusterOption(configuration, 'fencing-enabled');
+        configured[isOff ? 'add' : 'delete'](event.daemon);
+      }
+      if (effect.type !== 'report' || effect.event !== 'grace.started' || !configured.has(event.daemon))
+        return undefined;
+      return `${world.nameOf(event.machine)} begins a grace period, which must not apply in this cluster`;
+    },
+  };
+}
 
 const isLost = ({ inCluster, expected, isRemote }: NodeState): boolean =>
   inCluster === 'false' && expected === 'member' && isRemote !== true;
@@ -61,7 +72,7 @@ function waitsForLostNodes({ watchdog, graceMs: configuredMs = 0 }: ClusterSetti
       if (seen.effect.type === 'cibChanged') {
         const { configuration, status } = seen.effect.after;
         const graceMs = Math.min(
-          hasGraceSetting(configuration) ? configuredMs : 0,
+          hasGraceSetting(configuration) ? configuredMs : defaultGraceMs,
           watchdog === true ? 2 * WATCHDOG_MS : Infinity,
         );
         const before = lostSince.get(daemon);
@@ -120,7 +131,7 @@ function pauseRestartsNothing(settings: ClusterSettings): Law {
 /** Applies only with power switches, because no other device can report that a machine is off. */
 function powerCutIsNotWaitedFor(settings: ClusterSettings): Law {
   let isOver = hasWatchdogs(settings);
-  let hasGrace = false;
+  let isConfigured = false;
   let cut: number | undefined;
   let noticedAt: number | undefined;
   /** Daemons that have installed a view since the power cut. */
@@ -130,11 +141,12 @@ function powerCutIsNotWaitedFor(settings: ClusterSettings): Law {
     statement: 'a machine that is off is fenced without waiting for the grace period',
     see: (event, world) => {
       if (isOver) return undefined;
-      if (event.type === 'cib') hasGrace = hasGraceSetting(event.cib.configuration);
+      if (event.type === 'cib') isConfigured = event.cib.configuration.resources.length > 0;
       if (event.type === 'quiet') isOver = true;
       if (event.type === 'fault') {
         const { fault } = event;
-        if (cut === undefined && hasGrace && fault.kind === 'power' && !isRemoteMachine(fault.node)) cut = fault.node;
+        if (cut === undefined && isConfigured && fault.kind === 'power' && !isRemoteMachine(fault.node))
+          cut = fault.node;
         else isOver = cut !== undefined || !fitsIntoGrace(fault, settings);
       }
       if (cut === undefined || event.type !== 'seen') return undefined;
