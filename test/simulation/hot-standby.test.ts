@@ -8,7 +8,7 @@ import {
   shipped,
   sicknesses,
 } from '@systole/simulator';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { plan } from './plan.ts';
 
 test.for([1])('hot standby keeps every law in seed %i', (seed) => {
@@ -139,4 +139,23 @@ test('S73 catches the same colocation with an ordinary clone', () => {
     one.follows ? { ...one, prefers: 2 } : { ...one, allowsDuplicates: false },
   );
   expect(run(scenario([failing(55_000, { machine: 2 })], { resources }), shipped).violation?.law).toBe('S73');
+});
+
+describe.for([
+  ['fails', true],
+  ['hangs', true],
+  ['fails', false],
+] as const)('a check that %s on every node, with self-healing=%s', ([kind, selfHealing]) => {
+  const everywhere: Fault = {
+    kind: 'agent',
+    fault: { kind, resource: 'standby-p', operation: 'health-check' },
+    forMs: 59_000,
+  };
+
+  test('restarts one standby, and leaves the instance with the address alone', () => {
+    const { delays, text } = outcome(scenario([everywhere], { selfHealing }));
+    const stopped = text.matchAll(/(n\d) +standby-p: started → stopping/gu).map(([, node]) => node);
+
+    expect({ delays, stopped: new Set(stopped) }).toEqual({ delays: [], stopped: new Set(['n1']) });
+  });
 });

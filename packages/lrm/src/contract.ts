@@ -396,6 +396,14 @@ export interface SavedResource {
 }
 
 /** The local resource manager's constructor options. */
+/** A resource whose health check keeps failing. */
+export interface FailingInstance {
+  readonly resource: string;
+  readonly since: Epoch;
+  /** The check got no response, as opposed to a wrong one. */
+  readonly hasTimedOut: boolean;
+}
+
 export interface LrmOptions {
   readonly node: string;
   readonly nodeId: string;
@@ -413,6 +421,8 @@ export interface LrmOptions {
   readonly refusalOf?: (operation: string, resource: string) => string | undefined;
   /** Whether the resource has `self-healing` in the current configuration. Absent on a remote node. */
   readonly isSelfHealing?: (resource: string) => boolean;
+  /** Whether the clone's other instances fail their health check too, so that this one is left running. Absent on a remote node. */
+  readonly isFailureShared?: (instance: FailingInstance) => boolean;
   /** The wall clock, for the history. */
   readonly wallClock: () => Epoch;
 }

@@ -74,6 +74,11 @@ export function isEnforced(run: Execute, startedWith: StartedWith | undefined): 
   return isNoStricter(checkTarget(request), checkTimeoutMs(request)) || isNoStricter(passedCheck, passedTimeoutMs);
 }
 
+const monitorFailures: ReadonlyMap<number | undefined, CheckFailure> = new Map([
+  [checkExitCode.confirmed, 'confirmed'],
+  [checkExitCode.busy, 'busy'],
+]);
+
 export interface Checked {
   readonly result: AgentResult;
   readonly check?: CheckFailure;
@@ -113,7 +118,7 @@ export function checkedResult(
     exitReason: text,
     ...coded,
   };
-  if (run.intervalMs > 0) return { result: failed, check: code === checkExitCode.confirmed ? 'confirmed' : 'failed' };
+  if (run.intervalMs > 0) return { result: failed, check: monitorFailures.get(code) ?? 'failed' };
   const keepsRunning = code !== checkExitCode.exited && run.meta[healthCheckMeta.keepsRunning] === 'true';
   return keepsRunning ? { result: failed, check: 'unhealthy' } : { result: failed };
 }

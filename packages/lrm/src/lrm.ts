@@ -21,6 +21,7 @@ import {
   defined,
   describeOutcome,
   elapsed,
+  epoch,
   type QueueUsage,
   type Instant,
   type Subsystem,
@@ -36,6 +37,7 @@ import {
   unitName,
   unitOfScript,
 } from '@systole/ra';
+import { timeoutIn } from '@systole/ra/health-check-reasons';
 import { killCommand } from './kill-command.ts';
 import { LrmContext } from './lrm-context.ts';
 import type { Execute, Forget, LrmEffect, LrmInput, LrmOptions, Restore, StraySuspected } from './contract.ts';
@@ -518,15 +520,14 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
       return;
     }
     const isTolerated = verdict?.type === 'tolerate';
-    const result = isTolerated
-      ? degraded(request, `${ended.result.exitReason} (tolerated for ${Math.ceil(verdict.toleranceMs / 1000)} s)`)
-      : ended.result;
+    const result = isTolerated ? degraded(request, `${ended.result.exitReason} (${verdict.note})`) : ended.result;
     const outcome = { ...ended, result: this.#hints.judge(state, current, result) };
     const health = hasSucceeded(result, request.expectedExitCode)
       ? healthAfter(state, request, isTolerated)
       : undefined;
     const { status, exitCode: code } = outcome.result;
     const { last } = recurring;
+    const excuse = isTolerated ? verdict.excuse : undefined;
     // A hot standby's failed check is noted even if its confirmation passes, because clients have a better node to go to.
     const isNewCheckFailure =
       (failingSince ?? recurring.failingSince) !== undefined && last?.health === undefined && isHotStandby(request);
@@ -540,11 +541,11 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     state.recurring.set(key, {
       request,
       checkFailures,
-      last: { status, exitCode: code, changedAt, health },
+      last: { status, exitCode: code, changedAt, health, excuse },
       mustReport: false,
       ...defined({ failingSince }),
     });
-    if (!isSame || recurring.mustReport || request.notify === 'always') {
+    if (!isSame || last.excuse !== excuse || recurring.mustReport || request.notify === 'always') {
       const description = this.#descriptions.of(request.agent);
       report(this.#context, { state, current, outcome, description, changedAt, isTolerated, checkFailures });
     }
@@ -568,6 +569,13 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
       failingMs: elapsed(failingSince, now),
       isConfirmed: isConfirming === true || failedBefore !== undefined || check === 'confirmed',
       isSelfHealing: heals,
+      isBusy: check === 'busy',
+      isShared: () =>
+        options.isFailureShared?.({
+          resource: state.name,
+          since: epoch(options.wallClock() - elapsed(failingSince, now)),
+          hasTimedOut: timeoutIn(result.exitReason ?? '') !== undefined,
+        }) === true,
       fixedMs: checkDuration(request, 'toleranceMs'),
       minMs: checkDuration(request, 'toleranceMinMs'),
       usualStartMs: state.usualStartMs,

@@ -6,6 +6,7 @@ import type { AgentResult, Epoch, Instant, ProcessEnded } from '@systole/kernel'
 import type { LocatedAgent } from '@systole/ra';
 import type { Execute, Forget, SavedResource, StartedWith } from './contract.ts';
 import { type HintHistory, noHints } from './hint-history.ts';
+import type { Excuse } from './tolerance.ts';
 
 /** A queued operation. */
 export interface Queued {
@@ -60,8 +61,8 @@ export interface Current extends Queued {
   readonly check?: CheckFailure;
 }
 
-/** `failed` and `confirmed` apply to a monitor. `unhealthy` applies to a start that leaves the service running. */
-export type CheckFailure = 'failed' | 'confirmed' | 'unhealthy';
+/** `failed`, `confirmed` and `busy` apply to a monitor. `unhealthy` applies to a start that leaves the service running. */
+export type CheckFailure = 'failed' | 'confirmed' | 'busy' | 'unhealthy';
 
 interface NoticedHint {
   readonly what: string;
@@ -77,6 +78,7 @@ export interface Recurring {
     readonly exitCode: number;
     readonly changedAt: Epoch;
     readonly health: Health | undefined;
+    readonly excuse: Excuse | undefined;
   };
   /** The operation was requested again, so its next result is reported even if unchanged. */
   readonly mustReport: boolean;

@@ -3,7 +3,7 @@
  * its health check, and interprets the result. `lrm.ts` applies the result to the resource.
  */
 import { isRemoteAgent, replicaMeta, secretParameters, withoutCredentials, withoutLoggedSecrets } from '@systole/cib';
-import { type AgentResult, invariant, later, type ProcessEnded } from '@systole/kernel';
+import { type AgentResult, defined, invariant, later, type ProcessEnded } from '@systole/kernel';
 import {
   agentCommand,
   failureLogCommand,
@@ -410,7 +410,12 @@ export class Runner {
     if (leavesTrace(run)) this.#context.save(state);
     const confirmsHang = !check.waits && isSelfHealing(this.#context.options, run);
     const command = {
-      ...healthCheckCommand({ ...check, confirmsHang }, context, phase.located, places),
+      ...healthCheckCommand(
+        { ...check, confirmsHang, ...defined({ mark: state.mark }) },
+        context,
+        phase.located,
+        places,
+      ),
       ...serviceEnvironment(context, phase.located),
     };
     this.#context.emit({ type: 'startProcess', id: processId, ...command, timeoutMs, killAfterMs, outputLimitBytes });

@@ -1,14 +1,23 @@
 /**
  * The policy for a health check that fails on a running service: wait about as long as a restart would take. If the
  * failure ends sooner, the restart is avoided. If it does not, the outage is at most twice as long as it had to be.
+ * A restart also ends the requests in progress, so it waits longer for a service that is busy, and is not made at all if
+ * the check fails on every node.
  */
+import { sharedFailureNote } from '@systole/ra/health-check-reasons';
 
 /** For a service that was found running, so that its start time is unknown. */
 const unknownStartMs = 10_000;
 /** A single very slow start, such as a crash recovery, must not delay the next recovery for long. */
 const toleranceMaxMs = 120_000;
+/** Proxies commonly give up on a request after this time. An endless loop looks like work, and is recovered then. */
+const busyMaxMs = 60_000;
+/** A shared cause reaches the other nodes within their interval, and this much for their checks to run. */
+const roundMarginMs = 2000;
 /** A failing check is repeated about ten times within the tolerance, but not more often than this. */
 const pauseMinMs = 1000;
+/** A shared failure may last for hours. */
+const sharedPauseMs = 5000;
 
 export interface FailingCheck {
   /** The time since the first of the consecutive failed checks began. */
@@ -16,9 +25,13 @@ export interface FailingCheck {
   /** More than one attempt has failed. */
   readonly isConfirmed: boolean;
   readonly isSelfHealing: boolean;
+  /** The check timed out while the service was working. */
+  readonly isBusy: boolean;
+  /** See `LrmOptions.isFailureShared`. */
+  readonly isShared: () => boolean;
   /** The value of `health-check-tolerance`. */
   readonly fixedMs: number | undefined;
-  /** The least tolerance without `fixedMs`. */
+  /** For a hot standby instance: the least tolerance without `fixedMs`, unless a round of checks takes longer. */
   readonly minMs?: number | undefined;
   readonly usualStartMs: number | undefined;
   /** What is left of the timeout of a start whose wait for the check was interrupted. */
@@ -26,19 +39,34 @@ export interface FailingCheck {
   readonly intervalMs: number;
 }
 
+/** Why a failure is tolerated for longer than usual. */
+export type Excuse = 'busy' | 'shared';
+
 export type Verdict =
   | { readonly type: 'fail' }
   /** Check again immediately, and report nothing. */
   | { readonly type: 'confirm' }
-  /** Report the service as degraded, and check again after `pauseMs`. */
-  | { readonly type: 'tolerate'; readonly toleranceMs: number; readonly pauseMs: number };
+  /** Report the service as degraded, with the `note`, and check again after `pauseMs`. */
+  | { readonly type: 'tolerate'; readonly note: string; readonly pauseMs: number; readonly excuse?: Excuse };
 
 export function judgeFailingCheck(check: FailingCheck): Verdict {
-  const { failingMs, isConfirmed, isSelfHealing, fixedMs, usualStartMs = unknownStartMs, startLeftMs } = check;
-  if (isSelfHealing && fixedMs === undefined && !isConfirmed) return { type: 'confirm' };
-  const ownMs = fixedMs ?? Math.max(check.minMs ?? 0, isSelfHealing ? Math.min(usualStartMs, toleranceMaxMs) : 0);
-  const toleranceMs = Math.max(ownMs, failingMs + startLeftMs);
-  if (failingMs >= toleranceMs) return { type: 'fail' };
-  const pauseMs = Math.min(toleranceMs - failingMs, check.intervalMs, Math.max(pauseMinMs, toleranceMs / 10));
-  return { type: 'tolerate', toleranceMs, pauseMs: Math.ceil(pauseMs) };
+  const { failingMs, isConfirmed, isSelfHealing, fixedMs, usualStartMs = unknownStartMs, intervalMs } = check;
+  const isAutomatic = fixedMs === undefined;
+  const isBusy = isAutomatic && check.isBusy;
+  if (isSelfHealing && isAutomatic && !isConfirmed && !isBusy) return { type: 'confirm' };
+  const ownMs =
+    fixedMs ??
+    Math.max(
+      check.minMs === undefined ? 0 : Math.max(check.minMs, intervalMs + roundMarginMs),
+      isSelfHealing ? Math.min(usualStartMs, toleranceMaxMs) : 0,
+      isBusy ? busyMaxMs : 0,
+    );
+  const toleranceMs = Math.max(ownMs, failingMs + check.startLeftMs);
+  if (failingMs >= toleranceMs)
+    return isAutomatic && check.isShared()
+      ? { type: 'tolerate', note: sharedFailureNote, pauseMs: Math.min(intervalMs, sharedPauseMs), excuse: 'shared' }
+      : { type: 'fail' };
+  const pauseMs = Math.min(toleranceMs - failingMs, intervalMs, Math.max(pauseMinMs, isBusy ? 0 : toleranceMs / 10));
+  const note = `${isBusy ? 'the service is busy; ' : ''}tolerated for ${Math.ceil(toleranceMs / 1000)} s`;
+  return { type: 'tolerate', note, pauseMs: Math.ceil(pauseMs), ...(isBusy && { excuse: 'busy' }) };
 }

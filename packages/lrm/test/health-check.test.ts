@@ -141,6 +141,15 @@ describe('a check that fails on a running service', () => {
     expect(untilFailure(50, healing, checkExitCode.confirmed).runs).toBe(1);
   });
 
+  test.for([healing, meta])('is tolerated for a minute while the service is busy', (others) => {
+    expect(untilFailure(100, others, checkExitCode.busy)).toMatchObject({ afterS: 60, reported: [190, 1] });
+    expect(untilFailure(100, { ...others, [healthCheckMeta.toleranceMs]: '0' }, checkExitCode.busy).runs).toBe(1);
+  });
+
+  test('of a hot standby instance is tolerated until every other node has run its check', () => {
+    expect(untilFailure(100, { ...healing, [healthCheckMeta.toleranceMinMs]: '1000' }).afterS).toBe(12);
+  });
+
   test('counts immediately without self-healing', () => {
     expect(untilFailure(60_000, meta).runs).toBe(1);
   });

@@ -70,6 +70,7 @@ import { QuorumGracePeriod } from './routing/quorum-grace-period.ts';
 import { RequestRouter } from './routing/request-router.ts';
 import { StartedConfigurations } from './routing/started-configurations.ts';
 import { restored } from './storage/durable-cib.ts';
+import { isFailureShared } from './routing/shared-failure.ts';
 
 const nothingSaved = { cib: emptyCib, records: [] } as const;
 
@@ -193,6 +194,7 @@ export class ClusterNode {
       refusalOf: (operation, resource) =>
         this.#crm.refusalOf(operation, resource) ?? this.#addresses.refusalOf(operation, resource),
       isSelfHealing: (resource) => selfHealingGroup(this.cib.configuration, resource) !== undefined,
+      isFailureShared: (instance) => isFailureShared(this.cib, self, instance, wallClock()),
       wallClock,
     });
     this.#fencer = new Fencer({

@@ -17,3 +17,6 @@ const failurePrefix = 'health check failed';
 export const checkFailureReason = (reason: string): string => `${failurePrefix}: ${reason}`;
 
 export const isCheckFailure = (exitReason = ''): boolean => exitReason.startsWith(failurePrefix);
+
+/** Part of the reason of an instance that is not restarted, because the other instances fail their check too. */
+export const sharedFailureNote = 'it fails on every node, so this instance is left running';

@@ -1,5 +1,5 @@
 /** Builds the command that runs a resource's health check. The program is `agents/check/resource-check.ts`. */
-import { type AgentCommand, agentCommand } from './command.ts';
+import { type AgentCommand, agentCommand, serviceEnvironment } from './command.ts';
 import type { OperationContext } from './environment.ts';
 import { type AgentPlaces, driverPath, type LocatedAgent } from './places.ts';
 
@@ -15,6 +15,13 @@ export interface HealthCheck {
   /** Start a second attempt while the first is slow, so that a hang is confirmed within one timeout. */
   readonly confirmsHang?: boolean;
   readonly isPromoted: boolean;
+  /** The mark of the processes that the agent has started (`StartProcess.mark`). */
+  readonly mark?: number;
+}
+
+/** How to recognize the processes of the checked service. */
+export interface ServiceProcesses extends Pick<HealthCheck, 'mark'> {
+  readonly unit?: string;
 }
 
 /** The checker's exit codes for a failed check. Node.js and the shell use others for their own errors. */
@@ -26,10 +33,12 @@ export const checkExitCode = {
   confirmed: 102,
   /** The command reports a problem that needs no recovery. */
   degraded: 103,
+  /** The check timed out while the service's processes were working. */
+  busy: 104,
 } as const;
 
 /** What the checker reads from standard input. Arguments would be visible to all users, and to `pgrep -f`. */
-export interface HealthCheckJob extends HealthCheck {
+export interface HealthCheckJob extends HealthCheck, ServiceProcesses {
   /** What is left of the operation's timeout. */
   readonly remainingMs: number;
   /** The agent's monitor, which shows whether waiting is still worthwhile. */
@@ -53,8 +62,10 @@ export function healthCheckCommand(
 ): AgentCommand {
   const intervalMs = context.intervalMs || monitorIntervalMs;
   const { argv, environment } = agentCommand({ ...context, operation: 'monitor', intervalMs }, located, places);
+  const { environmentOf: source } = serviceEnvironment(context, located);
   const job: HealthCheckJob = {
     ...check,
+    ...(source !== undefined && 'unit' in source && { unit: source.unit }),
     remainingMs: context.timeoutMs,
     monitor: argv,
     ...(located.kind !== 'ocf' && { reloadMarker: reloadMarkerOf(context.resource, places) }),

@@ -4,11 +4,11 @@ import type { ResourceNames } from '@systole/api/resource-names';
 import { resourceIdOf } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { cleanUp } from '@systole/language/edits/remedies';
-import { isCheckFailure, timeoutIn } from '@systole/ra/health-check-reasons';
+import { isCheckFailure, sharedFailureNote, timeoutIn } from '@systole/ra/health-check-reasons';
 
 type Row = Required<Omit<NonNullable<StatusReport['degraded']>[number], 'since'>>;
 
-/** A slow response cannot be told from a hang, so the operator has to know which it is. */
+/** A service that waits for a slow backend looks hung, so the operator has to know which it is. */
 export function slowCheckHints(resource: string, part: ServicePart | undefined, reason = ''): readonly string[] {
   const timeoutMs = isCheckFailure(reason) ? timeoutIn(reason) : undefined;
   if (timeoutMs === undefined) return [];
@@ -20,11 +20,15 @@ export function slowCheckHints(resource: string, part: ServicePart | undefined, 
   return [`If it is only slow, allow more time: ${command}`];
 }
 
+const likelyCause = 'the likely cause is a dependency of the service, or the health check itself';
+
 export function healthCheckFinding({ resource, node, reason, healthCheck }: Row, names: ResourceNames): StatusFinding {
   const name = resourceIdOf(resource);
   const about = { resource: name, node };
   if (healthCheck === 'failing') {
-    const advice = 'the cluster recovers it unless the check passes again within that time';
+    const advice = reason.includes(sharedFailureNote)
+      ? likelyCause
+      : 'the cluster recovers it unless the check passes again within that time';
     const text = `${names.checkedBy(name)} is failing its health check on ${node}`;
     return {
       code: 'resource.checkFailing',
@@ -41,7 +45,7 @@ export function healthCheckFinding({ resource, node, reason, healthCheck }: Row,
     level: 'error',
     text: `${names.checkedBy(name)} is unhealthy on ${node}, and is left running because recovery has not helped`,
     cause: reason,
-    advice: 'the likely cause is a dependency of the service, or the health check itself',
+    advice: likelyCause,
     about,
     cures: [cleanUp(name)],
   };

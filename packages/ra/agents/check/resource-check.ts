@@ -13,8 +13,9 @@ import { killPrograms, runProgram } from '../../checks/program.ts';
 import { timeoutIn } from '../../checks/reasons.ts';
 import { bad, type CheckResult, good } from '../../checks/result.ts';
 import { isAwaitingSecondCopy, observeWritePause } from './write-pause.ts';
+import { isWorking, sampleActivity } from './activity.ts';
 
-const codes: typeof checkExitCode = { failed: 100, exited: 101, confirmed: 102, degraded: 103 };
+const codes: typeof checkExitCode = { failed: 100, exited: 101, confirmed: 102, degraded: 103, busy: 104 };
 /** The OCF exit codes of a running resource: plain or promoted, and their degraded forms. */
 const runningCodes: ReadonlySet<number> = new Set([0, 8, 190, 191]);
 /** How a command reports a problem that needs no recovery. The exit code alone is a failure, as every other one is. */
@@ -104,7 +105,8 @@ async function checkOnce(): Promise<void> {
   const first = attempt(timeoutMs);
   const wasWritePaused = observeWritePause(timeoutMs);
   const halfMs = Math.ceil(timeoutMs / 2);
-  const isSlow = job.confirmsHang === true && (await Promise.race([first, sleep(halfMs)])) === undefined;
+  const activity = (await Promise.race([first, sleep(halfMs)])) === undefined ? sampleActivity(job) : undefined;
+  const isSlow = job.confirmsHang === true && activity !== undefined;
   const attempts = isSlow ? [first, attempt(halfMs)] : [first];
   if ((await Promise.race(attempts)).ok || (await Promise.all(attempts)).some(({ ok }) => ok)) return;
   if (isReloading()) exit(codes.degraded, `a reload is in progress: ${explained(await first, timeoutMs)}`);
@@ -112,8 +114,9 @@ async function checkOnce(): Promise<void> {
     exit(codes.degraded, `a strict volume is waiting for its second copy: ${explained(await first, timeoutMs)}`);
   const mayRepeat = hasTimedOut(await first) && performance.now() < writePauseMaxMs && leftMs() > pauseMaxMs;
   if (mayRepeat && (await wasWritePaused)) return checkOnce();
-  markHung(job.confirmsHang === true && hasTimedOut(await first));
-  exit(isSlow ? codes.confirmed : codes.failed, explained(await first, timeoutMs));
+  const isBusy = hasTimedOut(await first) && activity !== undefined && isWorking(activity, sampleActivity(job));
+  markHung(job.confirmsHang === true && hasTimedOut(await first) && !isBusy);
+  exit(isBusy ? codes.busy : isSlow ? codes.confirmed : codes.failed, explained(await first, timeoutMs));
 }
 
 async function waitUntilReady(): Promise<void> {

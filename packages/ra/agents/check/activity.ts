@@ -1,0 +1,65 @@
+/** Tells a service that is busy with a slow request from one that is hung, by the work that its processes do meanwhile. */
+import { readdirSync, readFileSync } from 'node:fs';
+import type { ServiceProcesses } from '../../src/health-check.ts';
+
+interface Counters {
+  readonly cpuMs: number;
+  /** Read and written, on files, pipes and sockets. */
+  readonly bytes: number;
+}
+
+export interface ActivitySample {
+  readonly atMs: number;
+  readonly processes: ReadonlyMap<number, Counters>;
+}
+
+/** The timers and background threads of a hung process stay well below both rates. */
+const cpuShareMin = 0.03;
+const bytesPerMsMin = 64;
+/** Linux reports CPU time in these units on every architecture. */
+const tickMs = 10;
+
+/** A process that has started between the samples counts in full. One that has exited counts through its parent. */
+export function isWorking(before: ActivitySample, after: ActivitySample): boolean {
+  const periodMs = after.atMs - before.atMs;
+  const growth = (name: keyof Counters): number =>
+    after.processes
+      .entries()
+      .reduce(
+        (sum, [pid, counters]) => sum + Math.max(0, counters[name] - (before.processes.get(pid)?.[name] ?? 0)),
+        0,
+      );
+  return growth('cpuMs') > Math.max(tickMs, cpuShareMin * periodMs) || growth('bytes') > bytesPerMsMin * periodMs;
+}
+
+/** Empty if the process has exited, or if the kernel does not offer the file to this one. */
+function read(pid: number | 'self', name: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/${name}`, 'latin1');
+  } catch (error) {
+    if (['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) return '';
+    throw error;
+  }
+}
+
+function countersOf(pid: number): Counters {
+  const stat = read(pid, 'stat');
+  // User and system time, of the process and of the children that it has waited for.
+  const ticks = stat
+    .slice(stat.lastIndexOf(')') + 2)
+    .split(' ')
+    .slice(11, 15);
+  const bytes = read(pid, 'io').match(/(?<=^[rw]char: )\d+/gmu) ?? [];
+  const sum = (texts: readonly string[]): number => texts.reduce((total, text) => total + Number(text), 0);
+  return { cpuMs: tickMs * sum(ticks), bytes: sum(bytes) };
+}
+
+export function sampleActivity({ unit, mark }: ServiceProcesses): ActivitySample {
+  // This process has the daemon's timer slack, from which a mark is an offset.
+  const markedSlack = mark === undefined ? undefined : Number(read('self', 'timerslack_ns')) + mark;
+  const belongs = (pid: number): boolean =>
+    (unit !== undefined && read(pid, 'cgroup').split(/[/\n]/u).includes(unit)) ||
+    (markedSlack !== undefined && Number(read(pid, 'timerslack_ns')) === markedSlack);
+  const pids = readdirSync('/proc').map(Number).filter(Number.isInteger).filter(belongs);
+  return { atMs: performance.now(), processes: new Map(pids.map((pid) => [pid, countersOf(pid)])) };
+}
