@@ -77,6 +77,7 @@ export class ScriptedCluster {
   readonly #machines: readonly Machine[];
   readonly #watchdogMs: number;
   readonly #answers = new Map<string, Answer>();
+  readonly #poweredOff = new Set<string>();
   /** In order of time. */
   readonly #agenda: { readonly at: number; readonly act: () => void }[] = [];
   #now = 0;
@@ -167,6 +168,7 @@ export class ScriptedCluster {
 
   powerOff(name: string): this {
     const machine = this.#machine(name);
+    this.#poweredOff.add(name);
     machine.node = undefined;
     machine.services.clear();
     return this;
@@ -186,6 +188,7 @@ export class ScriptedCluster {
   boot(name: string, { isWatchdogMissing = false } = {}): this {
     const machine = this.#machine(name);
     machine.boots += 1;
+    this.#poweredOff.delete(name);
     machine.node = createNode({
       configuration: {
         self: name,
@@ -324,6 +327,7 @@ export class ScriptedCluster {
   /** Returns the exit code. */
   #perform({ services }: Machine, { kind, action, subject }: Call): number {
     if (kind === 'fence' && ['off', 'reboot'].includes(action) && this.fencesForReal) this.powerOff(subject);
+    if (kind === 'fence' && action === 'status' && this.#poweredOff.has(subject)) return 2;
     if (kind !== 'agent') return 0;
     if (['start', 'migrate_from', 'demote', 'promote'].includes(action)) services.set(subject, action === 'promote');
     if (action === 'stop' || action === 'migrate_to') services.delete(subject);

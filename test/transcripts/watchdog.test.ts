@@ -88,7 +88,7 @@ describe('a node that returns after it was declared down', () => {
   function wronglyConfirmed(more = ''): ScriptedCluster {
     const cluster = started(`primitive power stonith:fence_test\nproperty no-quorum-policy=freeze\n${more}`, 0);
     cluster.fencesForReal = false;
-    cluster.isolate('n1').run(3000);
+    cluster.isolate('n1').run(6000);
     expect(cluster.where('db')).toHaveLength(2);
     return cluster;
   }

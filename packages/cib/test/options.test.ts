@@ -81,7 +81,7 @@ describe('reading cluster options', () => {
     expect(clusterOption(configuration, 'fencing-enabled')).toBe(false);
     expect(clusterOption(configuration, 'no-quorum-policy')).toBe('fence');
     expect(readClusterOptions(configuration).written('fencing-enabled')).toBe('OFF');
-    expect(clusterOption(configuration, 'fencing-grace')).toBe(0);
+    expect(clusterOption(configuration, 'fencing-grace')).toBe(3250);
   });
 
   it('applies a date rule only to options that allow one, and reports the others', () => {

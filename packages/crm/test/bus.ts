@@ -49,6 +49,8 @@ export class Bus {
       self: name,
       incarnation: this.#incarnation,
       expectedNodes: [],
+      // There is no fencer to report that a lost node is off.
+      initialGraceMs: 0,
       random: seededRandom(7),
       wallClock: () => epoch(1_700_000_000_000 + this.now),
       ...(saved === undefined ? {} : { saved }),

@@ -13,6 +13,9 @@ function cluster(names: readonly string[] = three): Bus {
   return bus;
 }
 
+/** The sets that `setOption` has added. */
+const addedOptions = ({ configuration }: Cib) => configuration.options.filter(({ id }) => id.startsWith('set-'));
+
 describe('a remote node', () => {
   test('is planned as unreachable if no member may connect to it', () => {
     const bus = cluster();
@@ -581,7 +584,7 @@ describe('a node without quorum', () => {
     bus.run();
 
     expect(bus.answer('alpha', 'r1')).toMatchObject({ ok: false, code: 'noQuorum' });
-    expect(bus.cib('alpha').configuration.options).toEqual([]);
+    expect(addedOptions(bus.cib('alpha'))).toEqual([]);
   });
 });
 
@@ -594,7 +597,7 @@ describe('a change', () => {
 
     expect(bus.answer('beta', 'r1')).toMatchObject({ ok: true });
     expect(bus.digests(three).size).toBe(1);
-    expect(bus.cib('gamma').configuration.options).toHaveLength(1);
+    expect(addedOptions(bus.cib('gamma'))).toHaveLength(1);
   });
 
   test('is a conflict if the state has changed, and modifies no replica', () => {
@@ -614,7 +617,7 @@ describe('a change', () => {
     bus.view(['beta', 'gamma']);
 
     expect(bus.answer('beta', 'r1')).toMatchObject({ ok: true });
-    expect(bus.cib('gamma').configuration.options).toHaveLength(1);
+    expect(addedOptions(bus.cib('gamma'))).toHaveLength(1);
   });
 
   test('without edits is acknowledged once all earlier messages are ordered', () => {
@@ -626,7 +629,7 @@ describe('a change', () => {
     bus.run();
 
     expect(bus.answer('beta', 'r2')).toMatchObject({ ok: true });
-    expect(bus.cib('beta').configuration.options).toHaveLength(1);
+    expect(addedOptions(bus.cib('beta'))).toHaveLength(1);
   });
 });
 

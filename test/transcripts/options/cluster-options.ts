@@ -77,7 +77,7 @@ export const clusterOptionEffects: Effects = {
     fencings(
       cluster(`${property(setting)}\n${web()}`)
         .isolate('n3')
-        .run(4000),
+        .run(6000),
     ),
   ),
   'unfenced-wait-max': effect(
@@ -121,13 +121,20 @@ export const clusterOptionEffects: Effects = {
     made.configure(`${property(setting)}\nprimitive power stonith:fence_test params pcmk_action_limit=-1`);
     return overlap(made.powerOff('n4').powerOff('n5').run(4000).callsOf('reboot'));
   }),
-  'priority-fencing-delay': effect('3s', 1, 4, (setting) => {
+  'priority-fencing-delay': effect('3s', 4, 7, (setting) => {
     const made = cluster(`${property(setting)}\n${web('meta priority=10')}`)
       .shutDown('n1')
       .run(1000);
     made.configure('property no-quorum-policy=ignore');
     const since = made.now;
-    return secondsUntil(made.powerOff('n3').run(6000).callsOf('reboot'), since - 500);
+    return secondsUntil(
+      made
+        .isolate('n3')
+        .run(9000)
+        .callsOf('reboot')
+        .filter(({ subject }) => subject === 'n3'),
+      since - 500,
+    );
   }),
   'startup-fencing': effect('false', 'late', 'never', coldStart),
   'dc-deadtime': effect('5s', 'late', 'early', coldStart),
@@ -135,7 +142,7 @@ export const clusterOptionEffects: Effects = {
     cluster(`${property(setting)}\n${web()}`)
       .powerOff('n1')
       .powerOff('n2')
-      .run(3000)
+      .run(6000)
       .where('web'),
   ),
   'ticket-lease': effect('10s', 121, 71, ticketFailover('ticket-auto=T')),

@@ -18,7 +18,7 @@ const parameter =
 const isDelayed: Scenario = (setting) => {
   const made = withDevice(setting);
   const since = made.now;
-  return (secondsUntil(made.powerOff('n3').run(4000).callsOf('reboot'), since) ?? Infinity) > 1;
+  return (secondsUntil(made.isolate('n3').run(8000).callsOf('reboot'), since) ?? Infinity) > 4;
 };
 
 type Action = 'reboot' | 'off' | 'on' | 'list' | 'monitor' | 'status';

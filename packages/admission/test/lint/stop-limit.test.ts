@@ -15,7 +15,8 @@ const guarded = report({ selfFencing: { watchdog: { device: '/dev/watchdog', cou
 const virtual: StopLimit = { limitMs: 7500, watchdogMs: 15_000, graceMs: 15_000 };
 
 test.for([
-  ['', 15_000],
+  ['', 11_750],
+  ['property fencing-grace=0', 15_000],
   ['property fencing-grace=5s', 10_000],
   ['property fencing-grace=15s', 7500],
 ] as const)('the limit is the watchdog timeout less the wait for quorum: %j', ([script, limitMs]) => {
@@ -52,3 +53,15 @@ test('a longer stop timeout gets a note, unless the service is stateless', () =>
   expect(stopLimitNote(cluster(), virtual, (id) => id === 'web')).toBeUndefined();
   expect(stopLimitNote(cluster(), { ...virtual, limitMs: 100_000 }, () => true)).toBeUndefined();
 });
+
+test.for([
+  [3, 1500],
+  [5, 1750],
+  [8, 4750],
+] as const)(
+  'with the default grace period, a watchdog timeout of %i s leaves %i ms to stop',
+  ([countdownS, limitMs]) => {
+    const watched = report({ selfFencing: { watchdog: { device: '/dev/watchdog', countdownS }, disks: [] } });
+    expect(stopLimit(cluster(''), watched)?.limitMs).toBe(limitMs);
+  },
+);
