@@ -74,6 +74,8 @@ export class ScriptedCluster {
   sockets: ((node: string) => readonly ServiceSocket[]) | undefined;
   /** Whether a fence agent that succeeds really powers its target off. */
   fencesForReal = true;
+  /** Further `action` elements for the metadata of resource agents. */
+  moreActions = '';
   readonly #machines: readonly Machine[];
   readonly #watchdogMs: number;
   readonly #answers = new Map<string, Answer>();
@@ -305,7 +307,10 @@ export class ScriptedCluster {
 
   #startProcess(machine: Machine, process: StartProcess, isAlert: boolean): void {
     const call = { ...readCall(process, isAlert), at: this.#now, node: machine.name, timeoutMs: process.timeoutMs };
-    const metadata = { 'meta-data': agentMetadata, metadata: fenceMetadata }[call.action];
+    const metadata = {
+      'meta-data': agentMetadata.replace('<actions>', `<actions>${this.moreActions}`),
+      metadata: fenceMetadata,
+    }[call.action];
     if (metadata === undefined) this.calls.push(call);
     const { code, durationMs = callMs, isLost = false } = (metadata === undefined && this.conduct(call)) || {};
     if (isLost) return;

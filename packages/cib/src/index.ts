@@ -213,3 +213,4 @@ export { isCrashLooping, withCrashCount } from './model/crash-loop.ts';
 export { externalStartIn, externalStartOf } from './model/external-start.ts';
 export { isForcedStop } from './model/forced-stop.ts';
 export * from './configuration/recovery-reasons.ts';
+export * from './model/recommended-timeouts.ts';

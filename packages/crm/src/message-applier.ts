@@ -5,7 +5,7 @@
  * All members apply the same messages in the same order. A message's effect on the CIB must therefore depend only on the
  * message and on replicated state, never on the local clock or on which node applies it; otherwise the replicas diverge.
  */
-import { type Cib, isHarmlessTwice, type Replica } from '@systole/cib';
+import { type Cib, isHarmlessTwice, type Replica, hasRecommendedTimeouts, recommendsTimeouts } from '@systole/cib';
 import { describeOutcome, invariant, type Report, unreachable } from '@systole/kernel';
 import type { CrmInput, CrmOptions } from './contract/contract.ts';
 import type { CrmContext } from './contract/crm-context.ts';
@@ -199,6 +199,10 @@ export class MessageApplier {
     if (messageId !== undefined) this.#deps.requests.delivered(messageId, { isTransitional });
     this.#deps.remotes.cibChanged(before, after);
     for (const event of alertEvents(messages, before, after)) this.#context.emit({ type: 'alert', event });
+    // This too must precede the action's end: the start that follows a probe was planned without the agent's timeouts.
+    for (const { message: one } of messages)
+      if (one.type === 'result' && recommendsTimeouts(one.record) && !hasRecommendedTimeouts(before.status, one.agent))
+        this.#deps.loop.statusChanged(`the timeouts that the agent of ${one.resource} recommends`);
     for (const one of messages) this.#follow(one, after !== before);
     if (message.type === 'relayed' && from === this.#deps.options.self && message.number !== undefined)
       this.#context.emit({ type: 'acknowledge', node: message.node, number: message.number });

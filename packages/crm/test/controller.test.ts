@@ -14,7 +14,7 @@ function cluster(names: readonly string[] = three): Bus {
 }
 
 /** The sets that `setOption` has added. */
-const addedOptions = ({ configuration }: Cib) => configuration.options.filter(({ id }) => id.startsWith('set-'));
+const addedOptions = ({ configuration }: Cib) => configuration.options.filter(({ id }) => id?.startsWith('set-'));
 
 describe('a remote node', () => {
   test('is planned as unreachable if no member may connect to it', () => {

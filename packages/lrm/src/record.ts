@@ -25,6 +25,8 @@ import {
   standbyRevisionName,
   startCallsName,
   statelessName,
+  formatRecommendedTimeouts,
+  recommendedTimeoutsName,
   stopTimeoutName,
   usualStartName,
   reasonCodeName,
@@ -39,7 +41,7 @@ import {
   restartParameters,
 } from '@systole/ra';
 import type { Execute } from './contract.ts';
-import { metaOf } from './request.ts';
+import { defaultTimeoutMs, metaOf } from './request.ts';
 
 /** Formats an operation key such as `web_monitor_10000`. */
 export const operationKey = (resource: string, operation: string, intervalMs: number): string =>
@@ -194,8 +196,20 @@ function otherAttributes(run: Run, failed: boolean): Pick<OperationRecord, 'othe
   const more = failed
     ? defined({ [failureContextName]: run.failureContext, [usualStartName]: run.usualStartMs?.toString() })
     : defined({ [healthName]: run.health, [repeatedFailureName]: repeatedFailure(run) });
-  const added = { ...more, ...defined({ [reasonCodeName]: run.result.reasonCode }) };
+  const added = {
+    ...more,
+    ...defined({ [reasonCodeName]: run.result.reasonCode, [recommendedTimeoutsName]: longTimeouts(run) }),
+  };
   return Object.keys(added).length === 0 ? known : { other: { ...known.other, ...added } };
+}
+
+/** The recommendations that exceed the default. Each role may have its own, and the longest counts. */
+function longTimeouts({ request, description }: Run): string | undefined {
+  if (request.intervalMs > 0) return undefined;
+  const long = description?.actions.flatMap(({ name, timeoutMs = 0 }) =>
+    timeoutMs > defaultTimeoutMs && isRecorded(name) ? [[name, timeoutMs] as const] : [],
+  );
+  return formatRecommendedTimeouts(new Map(long?.toSorted(([, a], [, b]) => a - b)));
 }
 
 function repeatedFailure({ checkFailures: [previous, latest] = [] }: Run): string | undefined {

@@ -495,13 +495,13 @@ export class Runner {
   }
 
   /**
-   * Whether the result must wait for the agent's metadata, which an active resource's digests need. It is usually
-   * cached by then.
+   * Whether the result must wait for the agent's metadata, which an active resource's digests need. So does the start
+   * that follows a probe, for its timeout. The metadata is usually cached by then.
    */
   #mustAwaitDescription(request: Execute, result: AgentResult): boolean {
     const isActive = result.exitCode === exitCode.ok || result.exitCode === exitCode.promoted;
     const hasDigests = request.intervalMs === 0 && request.operation !== 'stop';
-    return isActive && hasDigests && this.#descriptions.isBeingRead(request.agent);
+    return ((isActive && hasDigests) || isProbe(request)) && this.#descriptions.isBeingRead(request.agent);
   }
 
   #descriptionRead(agent: string): void {

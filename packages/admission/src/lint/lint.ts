@@ -27,7 +27,7 @@ import { isPlainPair, pairFencingAdvice, watchdogInPair } from './pair.ts';
 import { manualRejoins } from './postgresql.ts';
 import { probes } from './probes.ts';
 import { noLongerStateless, recoveryWaits } from './recovery.ts';
-import { fencing, migrations, monitors, promotable, quorum } from './resources.ts';
+import { fencing, migrations, ignoredStopFailures, promotable, quorum } from './resources.ts';
 import { configurationViolations } from './rules.ts';
 import { staleRedisReplicas } from './stale-replicas.ts';
 import { serviceHazards } from './services.ts';
@@ -82,13 +82,13 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
     ...conflictingPlugs(configuration),
     ...quorum(items),
     ...split(configuration, items, facts),
-    ...primitives.flatMap((primitive) => monitors(primitive, checks.has(primitive.id))),
+    ...primitives.flatMap(ignoredStopFailures),
     ...unusedChecks(configuration, checks),
     ...migrations(items, primitives),
     ...sharedLocks(items, primitives),
     ...serviceHazards(configuration),
     ...volumeHazards(configuration, facts),
-    ...promotable(configuration.resources, checks),
+    ...promotable(configuration.resources),
     ...staleRedisReplicas(configuration),
     ...manualRejoins(configuration),
     ...constraints(configuration, now, facts.timeZone ?? 'UTC'),

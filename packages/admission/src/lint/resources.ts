@@ -3,7 +3,7 @@ import type { Primitive, Resource } from '@systole/cib';
 import { clusterOptionsOf } from '@systole/language/model/cluster-options';
 import type { Item } from '@systole/language/model/items';
 import { type Finding, isYes, values } from './finding.ts';
-import { error, warning } from './violation.ts';
+import { error } from './violation.ts';
 
 /** @param pairAdvice The next step, if the cluster is a pair that a watchdog alone cannot protect. */
 export function fencing(
@@ -75,33 +75,13 @@ export function migrations(items: readonly Item[], primitives: readonly Primitiv
   ];
 }
 
-export function monitors(primitive: Primitive, hasHealthCheck: boolean): readonly Finding[] {
-  const { id, operations, template } = primitive;
-  const found: Finding[] = [];
-  const own = operations.list.filter((operation) => operation.name === 'monitor' && operation.enabled !== false);
-  const isRecurring = own.some((operation) => !/^0+\s*[a-z]*$/i.test(operation.interval ?? '0'));
-  if (!isRecurring && !hasHealthCheck && template === undefined && operations.idRef === undefined) {
-    found.push(
-      warning(id, `${id} has no monitor, so the cluster will not detect its failure`, `monitor ${id} 10s:20s`),
-    );
-  }
-  const stop = operations.list.find((operation) => operation.name === 'stop');
-  if (stop?.onFail === 'ignore') {
-    found.push(
-      error(
-        id,
-        `${id} ignores stop failures, so it may end up running on two nodes`,
-        'remove on-fail=ignore from its stop operation',
-      ),
-    );
-  }
-  return found;
+export function ignoredStopFailures({ id, operations }: Primitive): readonly Finding[] {
+  if (operations.list.find(({ name }) => name === 'stop')?.onFail !== 'ignore') return [];
+  const text = `${id} ignores stop failures, so it may end up running on two nodes`;
+  return [error(id, text, 'remove on-fail=ignore from its stop operation')];
 }
 
-export function promotable(
-  resources: readonly Resource[],
-  healthChecks: ReadonlyMap<string, string>,
-): readonly Finding[] {
+export function promotable(resources: readonly Resource[]): readonly Finding[] {
   return resources.flatMap((resource): readonly Finding[] => {
     if (resource.kind !== 'clone' || !isYes(values(resource.meta, 'promotable'))) return [];
     const member = resource.member.kind === 'group' ? resource.member.members : [resource.member];
@@ -123,18 +103,7 @@ export function promotable(
         }
         intervals.set(interval, role);
       }
-      const isWatched = primitive.operations.list.some(
-        (operation) => operation.name === 'monitor' && operation.role === 'Promoted',
-      );
-      return isWatched || healthChecks.has(primitive.id) || primitive.template !== undefined
-        ? []
-        : [
-            warning(
-              primitive.id,
-              `${primitive.id} is promotable but has no monitor for the Promoted role`,
-              `monitor ${primitive.id}:Promoted 9s`,
-            ),
-          ];
+      return [];
     });
   });
 }

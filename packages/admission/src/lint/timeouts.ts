@@ -1,6 +1,7 @@
 /**
  * Finds timeouts that are shorter than the agent recommends. A start that times out counts as a failure, and a stop
- * that times out leads to fencing. These are only warnings, because the operator may know the service better.
+ * that times out leads to fencing. These are only warnings, because the operator has chosen them. An operation
+ * without a timeout gets the recommended one.
  */
 import {
   type AgentName,
@@ -31,7 +32,7 @@ export function lintTimeouts(
   const primitives = items.flatMap((item): readonly (Primitive | Template)[] =>
     item.kind === 'primitive' || item.kind === 'template' ? [item.value] : [],
   );
-  const fallback = pairOf(configuration.operationDefaults, 'timeout') ?? operationAttributes.timeout.default;
+  const fallback = pairOf(configuration.operationDefaults, 'timeout');
   return primitives.flatMap((primitive) => {
     const template = primitive.kind === 'primitive' ? templates.get(primitive.template ?? '') : undefined;
     const agent = primitive.agent ?? template?.agent;
@@ -44,7 +45,7 @@ function findings(
   primitive: Primitive | Template,
   agent: AgentName,
   description: AgentDescription,
-  fallback: string,
+  fallback: string | undefined,
 ): readonly Finding[] {
   const { list, idRef } = primitive.operations;
   const isWhole = idRef === undefined && primitive.agent !== undefined;
@@ -57,10 +58,11 @@ function findings(
     const { name, role } = operation;
     const written =
       operation.timeout ?? ('meta' in operation ? pairOf(operation.meta as Operation['meta'], 'timeout') : undefined);
+    if ((written ?? fallback) === undefined) return [];
     const timeout = optionValue(operationAttributes.timeout, written ?? fallback);
     const advised = adviceFor(description, name, role);
     if (advised === undefined || timeout >= advised) return [];
-    const now = written === undefined ? `${fallback} (the default)` : written;
+    const now = written === undefined ? `${fallback} (from op_defaults)` : written;
     return [
       warning(
         primitive.id,

@@ -55,7 +55,6 @@ describe('verify', () => {
       'ticket-auto cannot move T',
     ],
     ['an unused ticket', 'property ticket-auto=U', 'ticket-auto includes U, but no constraint uses'],
-    ['a resource without a monitor', 'primitive x Dummy', 'x has no monitor'],
     [
       'a resource that cannot run anywhere',
       'location l1 a -inf: n1\nlocation l2 a -inf: n2\nlocation l3 a -inf: n3',

@@ -221,7 +221,11 @@ export const resourceMeta = {
 /** Set on an operation, in its meta attributes, or in `op_defaults`. */
 export const operationAttributes = {
   interval: { type: duration, default: '0', help: 'How often a recurring operation runs; 0 means not recurring' },
-  timeout: { type: duration, default: '20s', help: 'Time after which the operation is killed and counts as failed' },
+  timeout: {
+    type: duration,
+    default: '20s',
+    help: 'Time after which the operation is killed and counts as failed. If none is set, a longer recommendation of the agent replaces the default',
+  },
   'on-fail': {
     type: choice(['ignore', 'block', 'stop', 'demote', 'restart', 'standby', 'fence', 'restart-container', 'migrate'], {
       nothing: 'ignore',

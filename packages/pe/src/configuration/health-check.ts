@@ -1,10 +1,8 @@
 /** Reads a primitive's health check, and derives the monitors that run it. */
 import { digestOf, healthCheckMeta, healthChecks, metaAttribute, type RuleContext, valuesOf } from '@systole/cib';
 import type { Context } from './context.ts';
-import type { ConfiguredOperation, PrimitiveDefinition } from './definition.ts';
-
-/** The interval of the monitor that a check implies. */
-const impliedIntervalMs = 10_000;
+import type { PrimitiveDefinition } from './definition.ts';
+import { isMonitor, withImpliedMonitors } from './implied-operations.ts';
 
 /** Clients leave a failing hot standby instance anyway, so its restart can wait until a shared cause has passed. */
 const standbyToleranceMs = 10_000;
@@ -38,30 +36,4 @@ export function withHealthCheck(
     isMonitor(one) ? { ...one, source: { ...one.source, parameters: [...one.source.parameters, revision] } } : one,
   );
   return { ...definition, healthCheck, operations };
-}
-
-const isMonitor = ({ name, intervalMs, source }: ConfiguredOperation): boolean =>
-  name === 'monitor' && intervalMs > 0 && source.role !== 'Stopped';
-
-/** Adds a monitor for each active role that has none. A disabled monitor counts, because it was disabled on purpose. */
-function withImpliedMonitors(
-  { id, operations }: PrimitiveDefinition,
-  isPromotable: boolean,
-): readonly ConfiguredOperation[] {
-  const all = [...operations];
-  for (const isPromoted of isPromotable ? [false, true] : [false]) {
-    if (all.some((one) => isMonitor(one) && (one.source.role === 'Promoted') === isPromoted)) continue;
-    const taken = new Set(all.map((one) => one.intervalMs));
-    let intervalMs = impliedIntervalMs;
-    while (taken.has(intervalMs)) intervalMs += 1000;
-    const source = { name: 'monitor', interval: `${intervalMs / 1000}s`, parameters: [], meta: [] };
-    all.push({
-      id: `${id}-health-check-${source.interval}`,
-      name: 'monitor',
-      intervalMs,
-      isEnabled: true,
-      source: isPromoted ? { ...source, role: 'Promoted' } : source,
-    });
-  }
-  return all;
 }

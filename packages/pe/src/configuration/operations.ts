@@ -2,6 +2,7 @@
 import { mergeSets, operationAttributes, optionValue, type OptionValue } from '@systole/cib';
 import type { Context, RuleNode } from './context.ts';
 import type { ConfiguredOperation, PrimitiveDefinition } from './definition.ts';
+import { recommendedTimeoutMs } from './implied-operations.ts';
 import { mayHaveRule, parametersOn } from './parameters.ts';
 
 export interface OperationName {
@@ -65,7 +66,10 @@ export function resolveOperation(
   const onFail = values.get('on-fail') ?? (operation.name === 'demote' ? onFailOfPromoted(definition) : undefined);
   if (onFail !== undefined && isPossible(parseOnFail(onFail), operation, configured)) values.set('on-fail', onFail);
   else values.delete('on-fail');
-  return { configured, values, timeoutMs: parseTimeout(timeout), onFail: parseOnFail(values.get('on-fail')) };
+  const timeoutMs = parseTimeout(
+    timeout ?? recommendedTimeoutMs(context, definition, operation)?.toString().concat('ms'),
+  );
+  return { configured, values, timeoutMs, onFail: parseOnFail(values.get('on-fail')) };
 }
 
 export const operationTimeoutMs = (

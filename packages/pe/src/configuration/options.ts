@@ -70,6 +70,8 @@ export interface Options {
   readonly migrationLimit: number;
   /** The kinds of non-member nodes that the cluster can connect to. */
   readonly connections: ReadonlySet<ConnectionKind>;
+  /** Whether `implied-operations.ts` applies. Only the input of a Systole cluster names its connections. */
+  readonly impliesOperations: boolean;
 }
 
 export function readOptions(cib: Cib, context: RuleContext): Options {
@@ -114,6 +116,7 @@ export function readOptions(cib: Cib, context: RuleContext): Options {
     nodeActionLimit: options.get('node-action-limit'),
     migrationLimit: options.get('migration-limit'),
     connections: readConnections(connections),
+    impliesOperations: connections !== undefined,
   };
 }
 

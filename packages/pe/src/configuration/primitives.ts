@@ -20,6 +20,7 @@ import {
 import type { Context } from './context.ts';
 import type { ConfiguredOperation, Definition, PrimitiveDefinition } from './definition.ts';
 import { withHealthCheck } from './health-check.ts';
+import { withMonitors } from './implied-operations.ts';
 import { mayHaveRule } from './parameters.ts';
 import { readSettings } from './settings.ts';
 import { durationOf, wholeNumber } from './values.ts';
@@ -124,7 +125,8 @@ export function definePrimitive(
     reconnectIntervalMs: isConnection ? durationOf(valuesOf(parameters, ruleContext).get('reconnect_interval')) : 0,
     launcherId,
   };
-  return withHealthCheck(context, definition, meta, inherited.isPromotable);
+  const { isPromotable } = inherited;
+  return withMonitors(context, withHealthCheck(context, definition, meta, isPromotable), isPromotable);
 }
 
 function defineOperation(source: Operation, context: RuleContext): ConfiguredOperation {

@@ -1,0 +1,75 @@
+/**
+ * What a configuration may leave out: every resource is monitored, and an operation has the timeout that its agent recommends.
+ * Pacemaker does neither, so its inputs are planned as they are written.
+ */
+import { type Cib, type RecommendedTimeouts, recommendedTimeouts } from '@systole/cib';
+import type { Context } from './context.ts';
+import type { ConfiguredOperation, PrimitiveDefinition } from './definition.ts';
+
+const impliedIntervalMs = 10_000;
+
+export const isMonitor = ({ name, intervalMs, source }: ConfiguredOperation): boolean =>
+  name === 'monitor' && intervalMs > 0 && source.role !== 'Stopped';
+
+/** Adds a monitor for each active role that has none. A disabled monitor counts, because it was disabled on purpose. */
+export function withImpliedMonitors(
+  { id, operations }: PrimitiveDefinition,
+  isPromotable: boolean,
+): readonly ConfiguredOperation[] {
+  const all = [...operations];
+  for (const isPromoted of isPromotable ? [false, true] : [false]) {
+    if (all.some((one) => isMonitor(one) && (one.source.role === 'Promoted') === isPromoted)) continue;
+    const taken = new Set(all.map((one) => one.intervalMs));
+    let intervalMs = impliedIntervalMs;
+    while (taken.has(intervalMs)) intervalMs += 1000;
+    const source = { name: 'monitor', interval: `${intervalMs / 1000}s`, parameters: [], meta: [] };
+    all.push({
+      id: `${id}-implied-monitor-${source.interval}`,
+      name: 'monitor',
+      intervalMs,
+      isEnabled: true,
+      source: isPromoted ? { ...source, role: 'Promoted' } : source,
+    });
+  }
+  return all;
+}
+
+/** Fence devices and connections are tested in other ways. */
+export function withMonitors(
+  { options }: Context,
+  definition: PrimitiveDefinition,
+  isPromotable: boolean,
+): PrimitiveDefinition {
+  if (!options.impliesOperations || definition.isFenceDevice || definition.isConnection) return definition;
+  const operations = withImpliedMonitors(definition, isPromotable);
+  if (operations.length === definition.operations.length) return definition;
+  // If the operator has given another role or the probe more time, the agent needs that here too.
+  const timeout = definition.operations.find((one) => one.name === 'monitor' && one.source.timeout)?.source.timeout;
+  const timed = (one: ConfiguredOperation): ConfiguredOperation =>
+    timeout === undefined || definition.operations.includes(one) ? one : { ...one, source: { ...one.source, timeout } };
+  return { ...definition, operations: operations.map(timed) };
+}
+
+/** As in the metadata of the systemd driver: longer than systemd's own limit, so that systemd ends a slow operation. */
+const unitTimeouts: RecommendedTimeouts = new Map([
+  ['start', 100_000],
+  ['stop', 100_000],
+]);
+
+const recommendationsByCib = new WeakMap<Cib, ReturnType<typeof recommendedTimeouts>>();
+
+/** Undefined unless the agent recommends more than the general default. */
+export function recommendedTimeoutMs(
+  { cib, options }: Context,
+  { agent, settings }: PrimitiveDefinition,
+  { name, intervalMs }: Pick<ConfiguredOperation, 'name' | 'intervalMs'>,
+): number | undefined {
+  if (!options.impliesOperations) return undefined;
+  // Another site starts resources a fixed time after a ticket is lost, which was chosen for the stop timeouts as they are written.
+  if (name === 'stop' && cib.configuration.constraints.some(({ kind }) => kind === 'ticket')) return undefined;
+  // A monitor's timeout is part of its digest, and a changed digest begins a rolling restart.
+  if (intervalMs > 0 && settings.meta.has('hot-standby')) return undefined;
+  if (agent.class === 'systemd') return unitTimeouts.get(name);
+  const known = recommendationsByCib.getOrInsertComputed(cib, () => recommendedTimeouts(cib.status));
+  return known(agent)?.get(name);
+}
