@@ -14,8 +14,8 @@ import { longestOutage } from '../lab/outage.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { Site } from './hot-standby/managers.ts';
 
-/** The grace period that `cluster init` chooses on each platform. */
-const platforms = { physical: '0', virtual: '15s' };
+/** The grace period that gives the shortest timeouts, and the one that `cluster init` chooses on a virtual machine. */
+const platforms = { shortest: '0', virtual: '15s' };
 
 async function measure(debianPackage: string, grace: string, trials: number): Promise<readonly number[]> {
   await using machines = await openInstalledMachines(debianPackage, ['n1', 'n2', 'n3']);
@@ -49,6 +49,6 @@ export async function run(args: readonly string[]): Promise<void> {
   const debianPackage = await buildDebianPackage();
   for (const [name, grace] of chosen(platforms, values.only))
     console.log(
-      `Power cut of a ${name} machine, outage in s: ${spread(await measure(debianPackage, grace, trials), 1)}`,
+      `Power cut with the ${name} timeouts, outage in s: ${spread(await measure(debianPackage, grace, trials), 1)}`,
     );
 }

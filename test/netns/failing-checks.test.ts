@@ -57,6 +57,34 @@ describe('a failing health check', skipIf(tooSlow, notHere, needs('python3').unm
     await expect.poll(status, patiently).toContain('app is running on n1 after a failure');
   }, 240_000);
 
+  test('does not restart an application that is busy', async () => {
+    await using cluster = await openCluster(application('15s'), pair);
+    const { lab } = cluster;
+    const status = async (): Promise<string> => (await lab.trySystole('n1', ['status'])).stdout;
+    const pid = (): Promise<string> => lab.machine('n1').run('cat', '/run/flaky.pid');
+    expect(await cluster.runsOn('app')).toBe('n1');
+    const before = await pid();
+    const file = await lab.file('busy', '');
+    await expect.poll(status, patiently).toContain('the service is busy; tolerated for 60 s');
+    await rm(file);
+    await expect.poll(status, patiently).not.toContain('failing its health check');
+    expect(await pid()).toBe(before);
+  }, 240_000);
+
+  test('of a clone on all nodes restarts only one instance', async () => {
+    const clone = 'clone web app meta hot-standby=true allow-duplicates=true';
+    await using cluster = await openCluster(application('5s').replace(/^location.*$/mu, clone), pair);
+    const { lab } = cluster;
+    const status = async (): Promise<string> => (await lab.trySystole('n1', ['status', 'full'])).stdout;
+    const pid = (): Promise<string> => lab.machine('n2').run('cat', '/run/flaky.pid');
+    await lab.settled(pair.nodes);
+    const before = await pid();
+    await lab.file('unhealthy', '');
+    await expect.poll(status, patiently).toContain('unhealthy on n1');
+    await expect.poll(status, patiently).toContain('it fails on every node, so this instance is left running');
+    expect(await pid()).toBe(before);
+  }, 240_000);
+
   test('that is tolerated for more than 30 s sends one outage alert, and another when it passes again', async () => {
     await using cluster = await openCluster(application('15s', 'health-check-tolerance=1h'), pair);
     const { lab } = cluster;

@@ -25,7 +25,7 @@ export class Job {
   readonly #options: JobOptions;
   readonly #soak: Soak;
   readonly #writers: ChangeWriters;
-  #graceMs = 0;
+  #graceMs: number | undefined;
 
   constructor(options: JobOptions, work: string, report: Report) {
     const topology = topologies[options.topology];

@@ -9,9 +9,25 @@ const agent = { class: 'systemd', type: 'nginx' };
 const parts = { agent, meta: [], parameters: [], utilization: [], operations: { list: [] } };
 const error = 'health check failed: status 502';
 
-function record(id: string, operation: string, callId: number, agoS: number, more: Partial<OperationRecord> = {}): OperationRecord {
+function record(
+  id: string,
+  operation: string,
+  callId: number,
+  agoS: number,
+  more: Partial<OperationRecord> = {},
+): OperationRecord {
   const intervalMs = operation === 'monitor' ? 2000 : 0;
-  return { id: `web_${id}`, key: '', operation, intervalMs, callId, exitCode: 0, status: 0, lastChange: nowS - agoS, ...more };
+  return {
+    id: `web_${id}`,
+    key: '',
+    operation,
+    intervalMs,
+    callId,
+    exitCode: 0,
+    status: 0,
+    lastChange: nowS - agoS,
+    ...more,
+  };
 }
 
 const start = record('last_0', 'start', 1, 900);
@@ -35,18 +51,16 @@ type State = keyof typeof histories;
 
 /** Whether the instance on node number `self` is left running. The address is on node number `holder`. */
 function isSpared(states: readonly State[], self: number, holder: number, meta: Clone['meta'] = []): boolean {
-  const nodes = states.map(
-    (state, index): NodeState => ({
-      id: String(index),
-      name: `n${index}`,
-      inCluster: 'true',
-      transientAttributes: [],
-      history: [
-        { id: 'web', agent, operations: histories[state] },
-        { id: 'ip', agent, operations: [index === holder ? start : stop] },
-      ],
-    }),
-  );
+  const nodes = states.map((state, index): NodeState => ({
+    id: String(index),
+    name: `n${index}`,
+    inCluster: 'true',
+    transientAttributes: [],
+    history: [
+      { id: 'web', agent, operations: histories[state] },
+      { id: 'ip', agent, operations: [index === holder ? start : stop] },
+    ],
+  }));
   const cib: Cib = {
     ...emptyCib,
     configuration: {
@@ -89,13 +103,18 @@ test('a promotable clone is not spared', () => {
 
 test('if all instances fail alike, exactly one is restarted, and it does not have the address', async () => {
   await fc.assert(
-    fc.property(fc.integer({ min: 2, max: 8 }), fc.nat(), fc.constantFrom<State>('failing', 'hung'), (count, choice, state) => {
-      const states = Array.from({ length: count }, () => state);
-      const restarted = [...states.keys()].filter((self) => !isSpared(states, self, choice % count));
+    fc.property(
+      fc.integer({ min: 2, max: 8 }),
+      fc.nat(),
+      fc.constantFrom<State>('failing', 'hung'),
+      (count, choice, state) => {
+        const states = Array.from({ length: count }, () => state);
+        const restarted = [...states.keys()].filter((self) => !isSpared(states, self, choice % count));
 
-      expect(restarted).toHaveLength(1);
-      expect(restarted).not.toContain(choice % count);
-    }),
+        expect(restarted).toHaveLength(1);
+        expect(restarted).not.toContain(choice % count);
+      },
+    ),
     { seed: 1 },
   );
 });
