@@ -2,7 +2,7 @@
  * Measures the failover of a service that needs fencing, in a cluster from `cluster init --watchdog`: three machines with
  * systemd and a simulated watchdog, and a client that requests a page from nginx every 10 ms.
  *
- *   npm run bench -- watchdog [--trials N] [--only physical,virtual]
+ *   npm run bench -- watchdog [--trials N] [--only shortest,virtual]
  *
  * Requires root and nginx.
  */
