@@ -147,10 +147,12 @@ describe('verify', () => {
       ({ text }) => text,
     );
 
-  test("reports timeouts below the agent's recommendation, including the default timeout", () => {
+  test("reports timeouts below the agent's recommendation, unless they are left out", () => {
     expect(texts('primitive a ocf:heartbeat:Dummy op stop timeout=5s interval=0')).toEqual([
       'a: the stop timeout is 5s, but ocf:heartbeat:Dummy recommends 20s',
-      'a: the start timeout is 20s (the default), but ocf:heartbeat:Dummy recommends 1min',
+    ]);
+    expect(texts('primitive a ocf:heartbeat:Dummy\nop_defaults timeout=30s')).toEqual([
+      'a: the start timeout is 30s (from op_defaults), but ocf:heartbeat:Dummy recommends 1min',
     ]);
     expect(texts('primitive a ocf:heartbeat:Dummy\nop_defaults timeout=2min')).toEqual([]);
   });

@@ -395,7 +395,6 @@ export interface SavedResource {
   readonly usualStartMs?: number;
 }
 
-/** The local resource manager's constructor options. */
 /** A resource whose health check keeps failing. */
 export interface FailingInstance {
   readonly resource: string;
@@ -404,6 +403,7 @@ export interface FailingInstance {
   readonly hasTimedOut: boolean;
 }
 
+/** The local resource manager's constructor options. */
 export interface LrmOptions {
   readonly node: string;
   readonly nodeId: string;
