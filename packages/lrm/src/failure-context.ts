@@ -24,18 +24,18 @@ export function failureContext(
   const isChanged =
     !isSameAgent(origin.agent, request.agent) ||
     !hasSameParameters(origin, request) ||
-    (request.operation === 'stop' && hasOtherTimeout(request, origin));
+    (request.operation === 'stop' && hasShorterTimeout(request, origin));
   return isChanged ? 'changed' : 'unchanged';
 }
 
 /**
- * Whether the stop timeout has changed since the start. If the start recorded none, a timeout below that of the start
- * indicates a lowered default.
+ * Whether the stop timeout has been lowered since the start; a longer one cannot explain a failure. If the start recorded
+ * none, a timeout below that of the start indicates a lowered default.
  */
-const hasOtherTimeout = ({ timeoutMs }: Execute, origin: Execute): boolean =>
+const hasShorterTimeout = ({ timeoutMs }: Execute, origin: Execute): boolean =>
   origin.stopTimeoutMs === undefined
     ? timeoutMs < Math.min(origin.timeoutMs, defaultTimeoutMs)
-    : timeoutMs !== origin.stopTimeoutMs;
+    : timeoutMs < origin.stopTimeoutMs;
 
 /** Exit codes with which agents report that their parameters failed validation. */
 const rejections: ReadonlySet<number> = new Set([exitCode.arguments, exitCode.installed, exitCode.configured]);

@@ -111,6 +111,7 @@ describe('the record of a failed stop', () => {
   test('states whether the definition changed since the start', () => {
     expect(contextOf(started())).toBe('unchanged');
     expect(contextOf(started({ stopTimeoutMs: 5000 }), { timeoutMs: 5000 })).toBe('unchanged');
+    expect(contextOf(started({ stopTimeoutMs: 20_000 }), { timeoutMs: 90_000 })).toBe('unchanged');
     expect(contextOf(started(), { parameters: { ip: 'other' } })).toBe('changed');
     expect(contextOf(started({ stopTimeoutMs: 60_000 }), { timeoutMs: 60 })).toBe('changed');
     expect(contextOf(started(), { timeoutMs: 60 })).toBe('changed');

@@ -2,18 +2,14 @@
 import {
   allPrimitives,
   type Cib,
-  type Configuration,
   healthCheckMeta,
   metaAttribute,
-  operationAttributes,
-  optionValue,
   policyInput,
   recoveryOf,
   templatesIn,
-  unconditionalValues,
 } from '@systole/cib';
 import { defined } from '@systole/kernel';
-import { isPrimitive, type PrimitiveInstance, readClusterState, topOf } from '@systole/pe';
+import { isPrimitive, operationTimeoutMs, readClusterState, topOf } from '@systole/pe';
 import { type AgentName, unitName, unitOfScript } from '@systole/ra';
 
 /** The units with which distributions start the same server as these OCF agents. */
@@ -105,7 +101,7 @@ export function unitServices(
         isReleased: !instance.isManaged || isInMaintenance,
         preventsExternalStart: guard ?? (isSingle && recoveryOf(cib.configuration, id).allowance === undefined),
         trustsStandbyCheck: guard === true,
-        stopTimeoutMs: stopTimeoutOf(cib.configuration, instance),
+        stopTimeoutMs: operationTimeoutMs(state, instance, 'stop', 0),
         ...defined({
           unit: ownUnit(agent),
           healthCheck:
@@ -113,13 +109,4 @@ export function unitServices(
         }),
       };
     });
-}
-
-function stopTimeoutOf({ operationDefaults }: Configuration, { operations }: PrimitiveInstance): number {
-  const stop = operations.find(({ name }) => name === 'stop')?.source;
-  const written =
-    stop?.timeout ??
-    unconditionalValues(stop?.meta ?? []).get('timeout') ??
-    unconditionalValues(operationDefaults).get('timeout');
-  return optionValue(operationAttributes.timeout, written);
 }
