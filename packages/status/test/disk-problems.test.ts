@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { diskProblemAttribute, quorumOn, whyNotStorable } from '../src/disk-problems.ts';
+import { quorumOn } from '../src/disk-problems.ts';
+import { diskProblemAttribute, whyNotStorable } from '../src/resilience/storable.ts';
 import { OneNode } from '../../daemon/test/http/one-node.ts';
 
 const full = 'the disk under /state is full';

@@ -6,7 +6,7 @@ import type { StatusFinding } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { type DiskHealth, diskHealthAttribute, formatDiskHealth, nodeState, transientAttributes } from '@systole/crm';
 import type { NameProblem } from '@systole/node';
-import { diskProblemAttribute } from '@systole/status/disk-problems';
+import { diskProblemAttribute } from '@systole/status/resilience/storable';
 import {
   diskStallAttribute,
   fullRunDirectoryAttribute,

@@ -1,7 +1,7 @@
 /** The agent of a replicated database or volume records in the configuration which copies are current, whenever one is lost. */
 import type { LossProblem } from '@systole/api';
-import { diskProblemOf, whyNotStorable } from '../disk-problems.ts';
 import { listed, type LossFacts } from './loss-facts.ts';
+import { diskProblemOf, whyNotStorable } from './storable.ts';
 
 /** The problem, if the `remaining` members could not store that record. */
 export function storageProblems(facts: LossFacts, lost: string, remaining: readonly string[]): readonly LossProblem[] {
