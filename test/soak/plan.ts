@@ -5,10 +5,11 @@
  * - `degraded`: a few degradations begin, then one failure or disturbance follows. The degradations last until the cluster
  *   has recovered, so it cannot pass by waiting them out.
  */
+import { defaultGraceMs } from '@systole/cib';
 import { type FaultKind, isTrigger } from './faults/fault.ts';
 import { Choices } from './random.ts';
 
-/** `fencing-grace` in the rounds that have one. */
+/** `fencing-grace` in the rounds that have a long one. */
 const GRACE_MS = 10_000;
 
 /** Log events that mark steps of a recovery. Some faults wait for one, to hit the cluster in the middle of it. */
@@ -77,5 +78,5 @@ export function planRound({ seed, round, nodeCount, kinds, type }: PlanInput): R
   const faults = Array.from({ length: random.between(8, 36) }, () =>
     fault(kinds, anyNode(), random.chance(0.02) ? 20_000 : 4000),
   );
-  return { type: 'mixed', graceMs: random.chance(0.3) ? GRACE_MS : 0, writerSeed, faults };
+  return { type: 'mixed', graceMs: random.pick([0, defaultGraceMs, GRACE_MS]), writerSeed, faults };
 }

@@ -258,10 +258,11 @@ export class OneNode {
     }
   }
 
-  #endProcess({ id, argv }: Extract<NodeEffect, { type: 'startProcess' }>): void {
+  #endProcess({ id, argv, environment }: Extract<NodeEffect, { type: 'startProcess' }>): void {
     const action = argv.at(-1) ?? '';
     if (action === 'stop') return;
-    const code = action === 'monitor' ? 7 : 0;
+    const isProbe = action === 'monitor' && environment['OCF_RESKEY_CRM_meta_interval'] === '0';
+    const code = isProbe ? 7 : 0;
     const startedAt = epoch(1_800_000_000_000 + this.#now);
     const ended = { type: 'processEnded', id, outcome: { type: 'exited', code }, stdout: '', stderr: '' } as const;
     this.#carryOut(this.node.step({ ...ended, startedAt, durationMs: 1 }, this.#instant()));

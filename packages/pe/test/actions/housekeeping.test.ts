@@ -7,9 +7,9 @@ const monitored = `${web} op monitor interval=10s`;
 const remote = 'primitive r1 ocf:pacemaker:remote op monitor interval=10s';
 
 describe('monitors', () => {
-  test('a removed monitor is cancelled, unless the resource stops anyway', () => {
-    const cluster = running(monitored).replace(basics + web);
-    expect(next(cluster).actions).toEqual(['cancel/10000 web n1']);
+  test('a removed monitor gives way to the implied one, unless the resource stops anyway', () => {
+    const cluster = running(`${web} op monitor interval=5s`).replace(basics + web);
+    expect(next(cluster).actions).toEqual(['cancel/5000 web n1', 'monitor/10000 web n1']);
     expect(next(cluster.replace(`${basics}${web} meta target-role=Stopped`)).actions).toEqual(['stop web n1']);
   });
 
@@ -19,7 +19,9 @@ describe('monitors', () => {
   });
 
   test('an unmanaged resource gets a new monitor only with quorum', () => {
-    const cluster = running(web).replace(`${basics}${web} meta is-managed=false op monitor interval=10s`);
+    const cluster = running(`${monitored} enabled=false`).replace(
+      `${basics}${web} meta is-managed=false op monitor interval=10s`,
+    );
     expect(next(cluster).actions).toEqual(['monitor/10000 web n1']);
     expect(next(cluster.inject({ hasQuorum: false })).actions).toEqual([]);
   });

@@ -13,7 +13,7 @@ const started = (resource: string): readonly Ran[] => [
 ];
 
 const changes = (ran: readonly Ran[], resources = dummy('web')): readonly string[] =>
-  planOf(schedule(cibWith({ resources, ran }), { now: noon })).changes.filter((one) => !/power|cancel/u.test(one));
+  planOf(schedule(cibWith({ resources, ran }), { now: noon })).changes.filter((one) => !one.includes('power'));
 
 const stray = [found('alpha'), { node: 'beta', operation: 'start' }];
 

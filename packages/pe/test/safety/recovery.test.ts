@@ -123,9 +123,7 @@ describe('a promotable clone', () => {
 
   test('does not move without quorum under no-quorum-policy=demote', () => {
     const cluster = promotedOnN1().configure('property no-quorum-policy=demote').inject({ hasQuorum: false });
-    expect(
-      next(cluster.setAttribute('n2', 'standby', 'on')).changes.filter((action) => !action.startsWith('cancel')),
-    ).toEqual(['demote db:0 n1', 'stop db:1 n2']);
+    expect(next(cluster.setAttribute('n2', 'standby', 'on')).changes).toEqual(['demote db:0 n1', 'stop db:1 n2']);
   });
 
   test('of ocf:systole:notify is notified by default, even if the transition is aborted', () => {

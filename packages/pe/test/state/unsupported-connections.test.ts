@@ -112,6 +112,7 @@ test('a virtual machine with remote-node runs as an ordinary resource if guests 
     'vm_monitor_0 a',
     'vm_monitor_0 b',
     'vm_start_0 a',
+    'vm_monitor_10000 a',
   ]);
   // The state that earlier versions left behind: the connection failed, and the machine was restarted endlessly.
   const failed = `<lrm_resource id="vm" class="ocf" provider="pacemaker" type="Dummy">${record('vm', 'start', 0, 0)}</lrm_resource>

@@ -6,7 +6,7 @@ import { cibOf, type ClusterParts, noon } from './cluster.ts';
 export interface Decided {
   /** Real actions, sorted: `start web a` (operation, resource, node), `monitor/10000 web a`, `reboot a`. */
   readonly actions: readonly string[];
-  /** The same without probes and monitors. */
+  /** The same without probes, monitors and their cancellations. */
   readonly changes: readonly string[];
   readonly messages: readonly string[];
   readonly find: (words: string) => TransitionAction;
@@ -47,7 +47,7 @@ export function planOf({ transition, messages }: Decision): Decided {
     .toSorted();
   return {
     actions: real,
-    changes: real.filter((action) => !action.startsWith('monitor')),
+    changes: real.filter((action) => !/^(?:monitor|cancel)/u.test(action)),
     messages: messages.map(({ text }) => text),
     find: (wanted) => actions[index(wanted)] as TransitionAction,
     isBefore: (first, then) => {
