@@ -1,5 +1,5 @@
 /** The steps that take a node out of service: wait for the turn, look for obstacles, move the services, act, and return. */
-import { witnessTest } from '@systole/api';
+import { type ResourceRow, witnessTest } from '@systole/api';
 import { isFenceDevice } from '@systole/api/resource-rows';
 import { clusterOption, withoutInput, withQuorum } from '@systole/cib';
 import { configuredNames } from '@systole/diagnostics/findings/part-names';
@@ -116,8 +116,10 @@ export function* testWitness(run: Run, settings: ClusterSettings, node: string):
 }
 
 /**
- * For `cluster stop` and `node fence`, which take no turn and never wait: scripts stop whole clusters with them, and an
- * emergency must not be delayed. Returns whether it has warned. @throws SystoleError if a service would run twice.
+ * For `cluster stop` and `node fence`, which take no turn and never wait, because an emergency must not be delayed. Returns
+ * whether it has warned.
+ *
+ * @throws SystoleError if a stop would let a service run twice, or make the other nodes stop services for lack of quorum.
  */
 export function* warnOfDeparture(run: Run, node: string, how: 'stop' | 'fence'): Steps<boolean> {
   const seen = yield* run.observe();
@@ -128,7 +130,8 @@ export function* warnOfDeparture(run: Run, node: string, how: 'stop' | 'fence'):
   const assessed = isVoter && facts.isNeededForQuorum === undefined ? yield* call('assess', node) : '';
   const obstacles = obstaclesTo(node, { ...facts, loss: typeof assessed === 'string' ? undefined : assessed.problems });
   const secondCopy = firstOf(obstacles, 'secondCopy');
-  if (secondCopy !== undefined && how === 'stop' && !run.options.isForced)
+  const mayRefuse = how === 'stop' && !run.options.isForced;
+  if (secondCopy !== undefined && mayRefuse)
     throw new SystoleError('refused', `${secondCopy}. To stop the daemon anyway, use --force`, {
       details: { obstacle: 'secondCopy' },
     });
@@ -139,14 +142,23 @@ export function* warnOfDeparture(run: Run, node: string, how: 'stop' | 'fence'):
       ? `${quorum}. The other nodes would ${withoutQuorum[policy] ?? 'recover nothing'}`
       : (firstOf(obstacles, 'soleCopy') ?? lackOfTakeover(seen, node));
   if (harm === undefined || !isVoter) return false;
+  const stopsOthers = facts.isNeededForQuorum === true && hasPeers(seen, node) && policy in withoutQuorum;
+  if (mayRefuse && stopsOthers && seen.status.resources.some(isRunningService))
+    throw new SystoleError(
+      'refused',
+      `${harm}. To stop the whole cluster, use --all. To stop only ${node} anyway, use --force`,
+      { details: { obstacle: 'quorum' } },
+    );
   yield* call('remark', `warning: ${harm}`, node);
   return true;
 }
 
+const isRunningService = (row: ResourceRow): boolean => row.role !== 'Stopped' && row.managed && !isFenceDevice(row);
+
 function lackOfTakeover(seen: Observation, node: string): string | undefined {
   const peers = peersOf(seen, node);
   const available = seen.status.nodes.filter(({ standby, maintenance }) => standby !== true && maintenance !== true);
-  const hasServices = runningOn(seen, node).some((row) => row.managed && !isFenceDevice(row));
+  const hasServices = runningOn(seen, node).some(isRunningService);
   if (!hasServices || peers.some((peer) => available.some(({ name }) => name === peer.name))) return undefined;
   const which = peers.length === 0 ? '' : ' that is not in standby or maintenance';
   return `${node} is the only online node${which}, so no other node takes over its resources`;

@@ -77,17 +77,30 @@ test('a drain fails if the daemon has restarted between two observations', () =>
   expect(() => steps.next(seen(online))).toThrow('the daemon on n1 was started again');
 });
 
-const duringUncertainty = (): object => {
-  const cib = cluster([fence, ...web]);
+const duringUncertainty = (cib = cluster([fence, ...web])): object => {
   const members = ['n1', 'n2'].map((name) => ({ name, isOnline: true, isNeededForQuorum: true }));
   const status = { ...factsOf(cib).report, quorate: false, quorum: { state: 'uncertain' } };
   return { cib, status, settings: { members }, isIdle: false, now: 0, wall: present.now };
 };
 
-test('a stop warns about quorum while the previous stop is still changing the membership', () => {
-  const steps = warnOfDeparture(new Run({ runId: 'a', user: 'root', isForced: false }), 'n1', 'stop');
+function departure(how: 'stop' | 'fence', isForced: boolean, cib?: Cib): string {
+  const steps = warnOfDeparture(new Run({ runId: 'a', user: 'root', isForced }), 'n1', how);
   steps.next();
-  expect(JSON.stringify(steps.next(duringUncertainty()).value)).toContain('the cluster would lose quorum');
+  return JSON.stringify(steps.next(duringUncertainty(cib)).value);
+}
+
+test('a stop that costs quorum is refused, even while the previous stop is still changing the membership', () => {
+  expect(() => departure('stop', false)).toThrow(/would lose quorum.*stop all managed resources.*--all.*--force/);
+});
+
+test.for([
+  ['a forced stop', 'stop', true, web],
+  ['fencing', 'fence', false, web],
+  ['a stop without services', 'stop', false, []],
+  ['a stop in maintenance', 'stop', false, [...web, 'property maintenance-mode=true']],
+  ['a stop that leaves the services running', 'stop', false, [...web, 'property no-quorum-policy=freeze']],
+] as const)('%s only warns that quorum is lost', ([, how, isForced, lines]) => {
+  expect(departure(how, isForced, cluster([fence, ...lines]))).toContain('the cluster would lose quorum');
 });
 
 test.for([
