@@ -12,7 +12,7 @@ const draftLinesMax = 500;
 
 const draft = Type.Union([
   strictObject({ lines: Type.Array(Type.String({ maxLength: 65_536 }), { minItems: 1, maxItems: draftLinesMax }) }),
-  strictObject({ undo: Type.Integer({ minimum: 0 }) }),
+  strictObject({ undo: Type.Integer({ minimum: 0 }), through: Type.Optional(Type.Integer({ minimum: 0 })) }),
   strictObject({ act: Type.Literal('cleanUp'), resource: name, node: Type.Optional(name) }),
   strictObject({ act: Type.Literal('testDevice'), device: name }),
   strictObject({ act: Type.Literal('fence'), node: name, action: literals('reboot', 'off', 'on') }),

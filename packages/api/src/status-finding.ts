@@ -29,8 +29,8 @@ export interface Remedy {
 export type Draft =
   /** Shell commands that only edit the configuration: `node standby n1`, `configure primitive …`. */
   | { readonly lines: readonly string[] }
-  /** Restores the configuration of this epoch. */
-  | { readonly undo: number }
+  /** Restores the configuration of this epoch. It is a conflict if that would also revert a command after the epoch `through`. */
+  | { readonly undo: number; readonly through?: number }
   | { readonly act: 'cleanUp'; readonly resource: string; readonly node?: string }
   /** Restarts a service with the installed release, and verifies it. */
   | { readonly act: 'deploy'; readonly service: string }

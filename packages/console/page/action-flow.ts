@@ -116,7 +116,10 @@ export class ActionFlow {
     const kept = after.troubles.find(({ code, text }) => code === 'move.leftover' && !known.has(text));
     const keptReason = kept && `${kept.text}, because it would not stay there otherwise.`;
     const back =
-      plan.back ?? (plan.isTemporary !== true && done.before !== undefined ? { undo: done.before } : undefined);
+      plan.back ??
+      (plan.isTemporary !== true && done.before !== undefined
+        ? { undo: done.before, through: done.before + 1 }
+        : undefined);
     this.#enter({
       at: 'finished',
       plan,

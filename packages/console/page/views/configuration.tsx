@@ -154,7 +154,7 @@ function ChangeDetails({ change, isLatest }: Omit<ChangeProps, 'isLinked'>): JSX
         <Action
           label={isLatest ? `Undo ${what ?? 'this change'}` : `Undo ${what ?? 'this'} and all later changes`}
           icon={Undo2}
-          does={{ undo: undoEpoch }}
+          does={isLatest ? { undo: undoEpoch, through: epoch } : { undo: undoEpoch }}
         />
       </div>
     </div>

@@ -7,6 +7,7 @@ import {
   consoleRoutes,
   type ConsoleStatus,
   type Difference,
+  type Done,
   type Plan,
   type StatusRows,
   type Timeline,
@@ -99,6 +100,17 @@ describe('a draft', () => {
     await page.does({ lines: ['resource stop web'] });
     const late = await page.post(consoleRoutes.do, { draft, shown: plan.shown });
     expect(late).toMatchObject({ status: 409, body: { error: { code: 'conflict', details: { plan: {} } } } });
+  });
+
+  test('is undone only if no other command has followed it', async () => {
+    const page = new Page();
+    await page.does(unfenced);
+    const { before = 0 } = (await page.does(web)).body as Done;
+    const undo = { undo: before, through: before + 1 };
+    expect(await page.post(consoleRoutes.plan, undo)).toMatchObject({ status: 200 });
+    await page.does({ lines: ['configure primitive db ocf:systole:dummy'] });
+    expect(await page.post(consoleRoutes.plan, undo)).toMatchObject({ status: 409 });
+    expect(await page.post(consoleRoutes.plan, { undo: before })).toMatchObject({ status: 200 });
   });
 
   test.for([

@@ -33,6 +33,10 @@ export function* undoCandidates(rows: readonly ConfigurationRow[]): Generator<Un
   }
 }
 
+/** The last commit of an operator after the configuration `epoch`. */
+export const commandAfter = (rows: readonly ConfigurationRow[], epoch: number): ConfigurationRow | undefined =>
+  rows.findLast((row) => row.version.epoch > epoch && !isAutomatic(row));
+
 /** Whether a change may come from an agent, a hook, the cluster itself or its ticket manager. */
 const isAutomatic = (row: ConfigurationRow): boolean =>
   row.user === 'systole' || row.user === 'sites' || mayWriteAgentState(originOf(row));

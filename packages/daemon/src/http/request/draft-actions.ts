@@ -9,6 +9,7 @@ import type { ConsoleCeiling, Done, DoRequest, Draft, Plan, RequestOutcome, Reso
 import { type AccessRequest, applyChange, formatVersion } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import type { DraftPlan } from '@systole/diagnostics/questions/plan-draft';
+import { commandAfter } from '@systole/diagnostics/history/undo-candidates';
 import { wantedByDraft } from '@systole/diagnostics/outcome/wanted-by-draft';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { defined, ok } from '@systole/kernel';
@@ -19,7 +20,7 @@ import type { CallerAccess } from './caller-access.ts';
 import { isDeploy, planDeploy } from './deploys.ts';
 import { followRequest, snapshotFor } from './follow-request.ts';
 import { presentOf } from './present.ts';
-import { configurationToRestore, interruptsProcedure } from './rollback.ts';
+import { configurationRows, configurationToRestore, interruptsProcedure } from './rollback.ts';
 import { problemsAhead } from './standby-checks.ts';
 import { withoutNames } from './without-names.ts';
 
@@ -225,6 +226,12 @@ export class DraftActions {
     if ('undo' in draft && interruptsProcedure({ node }, draft.undo)) {
       const message = 'a procedure is still making these changes; to roll it back, run: systole cluster cancel';
       return { ok: false, code: 'refused', message };
+    }
+    const later = 'through' in draft ? commandAfter(configurationRows({ node }), draft.through) : undefined;
+    if (later !== undefined) {
+      const message =
+        'the configuration has been changed since, and the undo would revert that too; to go back anyway, use the list of changes on the Configuration page';
+      return { ok: false, code: 'conflict', message };
     }
     const report = await status.current();
     const runId = randomUUID();
