@@ -6,6 +6,7 @@ import { listed } from '@systole/kernel';
 import { servicesOf } from '@systole/pe/services';
 import { affectedBy } from '../decision/remaining-actions.ts';
 import { namesChanged } from './awaited-actions.ts';
+import { killedHeadline, killedPrograms } from './killed-programs.ts';
 import { lostServices, type Services } from './lost-services.ts';
 import { mayRestart, restartsWith } from './restart-results.ts';
 import { unreachableSince } from './unreachable-instances.ts';
@@ -90,6 +91,7 @@ export function verdictOf({ wanted, change, isForced }: Request, now: Snapshot):
       : headed(unreached, [...unmet, ...added]),
     headed('the change was saved, but not applied everywhere', stalled),
     headed('the restart has finished, but clients are not served', isForced ? [] : unreachable),
+    headed(killedHeadline, killedPrograms(before.status, now.status, isOwn)),
   ];
   return {
     ...(problems.find(({ headline }) => headline !== undefined) ?? { unmet: [] }),

@@ -19,7 +19,7 @@ import { execute, startRun } from '../../shell/procedure.ts';
 import { checkStandbys } from '../../shell/release-checks.ts';
 import { serviceRow } from './list.ts';
 import { inTurn, runService } from './procedure.ts';
-import { announce, logOf } from './report.ts';
+import { announce, logOf, needCleanStops } from './report.ts';
 
 export async function deploy(context: Context, args: readonly string[]): Promise<void> {
   const { values, positionals } = readCommandOptions(args, deployOptions, { allowPositionals: true });
@@ -42,7 +42,8 @@ export async function deploy(context: Context, args: readonly string[]): Promise
         { service: name, order: plan.nodes },
         `${name} would be restarted on ${plan.nodes.join(', then on ') || 'no node'}.`,
       );
-    const claim = deployClaim(plan, (await context.client.status()).node);
+    const before = await context.client.status();
+    const claim = deployClaim(plan, before.node);
     // Prints the steps even without a terminal, so that the log of a pipeline shows them.
     const progress = (step: string, hasFailed: boolean): void =>
       hasFailed ? undefined : announce(context, `${step} …`);
@@ -59,6 +60,7 @@ export async function deploy(context: Context, args: readonly string[]): Promise
         result.memory?.roll?.request?.starts,
       );
     const report = await context.client.status();
+    needCleanStops(service, before, report);
     const skipped = report.nodes.filter(
       (one) => (values.node ?? one.name) === one.name && !restarted.includes(one.name),
     );

@@ -1,5 +1,8 @@
 /** Output that the `service` commands share. */
-import { reasonCodes } from '@systole/cib';
+import type { StatusReport } from '@systole/api';
+import { reasonCodes, type ServiceParts } from '@systole/cib';
+import { killedHeadline, killedPrograms } from '@systole/diagnostics/outcome/killed-programs';
+import { withUnmet } from '@systole/diagnostics/outcome/verdict';
 import { defined, indented, printable, SystoleError } from '@systole/kernel';
 import type { Progress } from '@systole/procedures/driven-record';
 import { logEndsOf, logsSince } from '@systole/services/steps/health';
@@ -64,6 +67,12 @@ export async function needSuccess(
   throw new SystoleError(code, `${cause}${details}${advice}\n${name} was not ${outcome.verb}${result}`, {
     details: defined({ node }),
   });
+}
+
+/** @throws SystoleError `failed` if one of the service's programs has been killed since `before`. */
+export function needCleanStops({ ids }: ServiceParts, before: StatusReport, now: StatusReport): void {
+  const unmet = killedPrograms(before, now, (resource) => ids.includes(resource));
+  if (unmet.length > 0) throw new SystoleError('failed', withUnmet(killedHeadline, unmet), { details: { unmet } });
 }
 
 async function whyNotStarted(context: Context): Promise<string> {
