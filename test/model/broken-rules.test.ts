@@ -48,8 +48,9 @@ describe('the search finds the fault', { timeout: 1_800_000 }, () => {
 
   test('if a learner can veto the members that have quorum without it', () => {
     const broken = deciding(rooms, (input) => {
-      const { learners: _hidden, ...decision } = rooms.policy.decide(input);
-      return decision;
+      const decision = rooms.policy.decide(input);
+      const hasLearners = (decision.learners ?? []).length > 0;
+      return hasLearners ? rooms.policy.decide({ ...input, deviceGranted: false }) : decision;
     });
     expect(search(broken, { nodes: 4, depth: 3, mishaps: 1 }).violation).toContain('a join cost quorum');
   });

@@ -62,7 +62,7 @@ const SETUP_MAX_MS = 70_000;
 
 export function run(plan: FaultPlan, subject: Subject): RunResult {
   const transcript = new Transcript();
-  let laws = safetyLaws(plan.settings);
+  let laws = safetyLaws(plan.settings, subject.schedule);
   const settlement = new Settlement();
   let violation: Violation | undefined;
   const broken = (law: string, text: string): void => {
@@ -78,7 +78,10 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
     // A restored cluster starts a new history, with its own view numbers and acknowledged changes.
     // S9 continues, because the faults that can delay a stop outlast the restore.
     if (event.type === 'disaster')
-      laws = [...safetyLaws(plan.settings).filter(({ id }) => id !== 'S9'), ...laws.filter(({ id }) => id === 'S9')];
+      laws = [
+        ...safetyLaws(plan.settings, subject.schedule).filter(({ id }) => id !== 'S9'),
+        ...laws.filter(({ id }) => id === 'S9'),
+      ];
     for (const law of laws) {
       const text = law.see(event, world);
       if (text !== undefined) broken(law.id, text);

@@ -46,7 +46,7 @@ import { allowingLeases } from './resources/s1-with-leases.ts';
 import { exclusiveWithoutFencing } from './resources/s1-without-fencing.ts';
 import { asStarted } from './resources/s15-as-started.ts';
 import { acceptsNewestTerm, sparesReachable, staysOnItsNode, stopsWhenOrdered } from './resources/s18-remote-nodes.ts';
-import { idleOnlyWhenDone, idlePlanIsEmpty } from './resources/s24-idle.ts';
+import { type Engine, idleOnlyWhenDone, idlePlanIsEmpty } from './resources/s24-idle.ts';
 import { nothingWaitsNeedlessly } from './resources/s29-no-waiting.ts';
 import { keepsDeadlines } from './resources/s31-deadlines.ts';
 import { keepsPrerequisites } from './resources/s35-prerequisites.ts';
@@ -71,12 +71,12 @@ import { whileAdded } from './shared/service-procedures.ts';
 const isMajority = (settings: ClusterSettings): boolean => settings.quorum !== 'twoNode' && !hasDevice(settings);
 
 /** S1 cannot hold if a device reports an unreachable node as off while it is running. */
-export const safetyLaws = (settings: ClusterSettings): readonly Law[] =>
+export const safetyLaws = (settings: ClusterSettings, engine: Engine): readonly Law[] =>
   settings.isMiswired === true
-    ? [...lawsFor(settings).filter(({ id }) => id !== 'S1'), miswiredDeviceIsExposed()]
-    : lawsFor(settings);
+    ? [...lawsFor(settings, engine).filter(({ id }) => id !== 'S1'), miswiredDeviceIsExposed()]
+    : lawsFor(settings, engine);
 
-const lawsFor = (settings: ClusterSettings): readonly Law[] => [
+const lawsFor = (settings: ClusterSettings, engine: Engine): readonly Law[] => [
   noException(),
   withoutDuplicates(
     settings,
@@ -118,7 +118,7 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   sparesReturnedNodes(),
   asStarted(),
   idleOnlyWhenDone(),
-  idlePlanIsEmpty(),
+  idlePlanIsEmpty(engine),
   fencesOneAtMost(),
   ...graceLaws(settings),
   slownessIsHarmless(settings),

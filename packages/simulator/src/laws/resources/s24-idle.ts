@@ -3,7 +3,7 @@
  * which is 15 minutes by default. In the simulator, an earlier recheck or the next fault would hide it.
  */
 import { type Cib, policyInput } from '@systole/cib';
-import { transientAttributes } from '@systole/crm';
+import { type ScheduleOutcome, transientAttributes } from '@systole/crm';
 import { type Epoch, epoch } from '@systole/kernel';
 import { schedule, type TransitionAction } from '@systole/pe';
 import { DEADTIME_MS, type Law, wasSeen } from '../shared/law.ts';
@@ -116,6 +116,9 @@ export function idleOnlyWhenDone(): Law {
   };
 }
 
+/** The policy engine under test. */
+export type Engine = (cib: Cib, at: Epoch) => ScheduleOutcome;
+
 interface Planner {
   cib?: Cib;
   /** The policy engine's last input. */
@@ -125,17 +128,18 @@ interface Planner {
 }
 
 /** The work that a new plan would contain, at the time of the last one. */
-function workLeft({ cib, asked, isRetrying }: Planner): readonly string[] {
+function workLeft({ cib, asked, isRetrying }: Planner, engine: Engine): readonly string[] {
   if (cib === undefined || asked === undefined || isRetrying === true) return [];
   // A node that shuts down is told so until it has left, and that causes another plan.
   if (cib.status.nodes.some((state) => transientAttributes(state).has('shutdown'))) return [];
-  const input = policyInput({ ...asked.cib, status: cib.status }, 'recorded');
-  const { actions } = schedule(input, { now: asked.at, timeZone: 'UTC' }).transition;
+  const outcome = engine({ ...asked.cib, status: cib.status }, asked.at);
+  if (outcome.type === 'failed') return [`an error: ${outcome.message}`];
+  const { actions } = outcome.transition;
   return actions.filter((action) => isWork(action) && !isRepeatedStop(action, cib)).map(nameOf);
 }
 
 /** The DC plans no more after a transition that went as expected, so that transition must have been the last one needed. */
-export function idlePlanIsEmpty(): Law {
+export function idlePlanIsEmpty(engine: Engine): Law {
   const planners = new Map<number, Planner>();
   return {
     id: 'S24',
@@ -148,7 +152,7 @@ export function idlePlanIsEmpty(): Law {
       if (effect.type === 'schedule') Object.assign(planner, { asked: effect, isRetrying: false });
       if (effect.type === 'report') planner.isRetrying ||= retriedEvents.has(effect.event);
       if (effect.type !== 'send' || effect.message.type !== 'settled') return undefined;
-      const left = effect.message.volatile === undefined ? workLeft(planner) : [];
+      const left = effect.message.volatile === undefined ? workLeft(planner, engine) : [];
       return left.length === 0
         ? undefined
         : `${world.nameOf(event.machine)} became idle, but its next plan has ${left.slice(0, 8).join(', ')}`;
