@@ -108,6 +108,12 @@ export class OperatedCluster {
     }
   }
 
+  /** Queries one of the console's routes. */
+  async get<Body>(path: string): Promise<Body> {
+    const response = await this.#whileTimePasses(Promise.resolve(this.#pages.request(path)));
+    return (await response.json()) as Body;
+  }
+
   /** Sends a request to the console's routes or to the API. */
   async post<Body>(path: string, body: object): Promise<Body & { readonly error?: { readonly message: string } }> {
     const app = path.startsWith('/v1/console/') ? this.#pages : this.#api;

@@ -1,6 +1,7 @@
 /** The shell, the API and the console report success only if a request was fulfilled, and stop no service that they were not asked to. */
-import { consoleRoutes, type Plan, routes } from '@systole/api';
+import { type ConfigurationText, consoleRoutes, type Plan, routes } from '@systole/api';
 import { expect, test } from 'vitest';
+import { linesToReplace } from '../../packages/console/page/model/form-lines.ts';
 import { configured } from '../../packages/diagnostics/test/support.ts';
 import { OperatedCluster } from './operated-cluster.ts';
 
@@ -112,6 +113,19 @@ test("the console reports what the shell would: a move that ends elsewhere, and 
   for (const verb of ['restart', 'stop'])
     expect(await cluster.consoleOutcome({ lines: [`resource ${verb} web`] })).toMatchObject({ isFulfilled: false });
 });
+
+test.for(['rsc_defaults resource-stickiness=7 priority=3', 'property batch-limit=7 migration-limit=3'])(
+  "a value that is deleted in the console's editor is unset: %s",
+  async (statement) => {
+    const cluster = await serving(statement);
+    const { items } = await cluster.get<ConfigurationText>(consoleRoutes.configuration);
+    const item = items.find(({ text }) => text.includes('=7'));
+    const lines = linesToReplace(item, item?.text.replace(/[\s\\]+[\w-]+=7/, '') ?? '');
+    expect(await cluster.consoleOutcome({ lines })).toMatchObject({ isFulfilled: true });
+    expect(cluster.configuration).toContain('=3');
+    expect(cluster.configuration).not.toContain('=7');
+  },
+);
 
 test("a truncated duration is refused, except from Pacemaker's tools and in an import", async () => {
   const cluster = await serving();

@@ -1,5 +1,5 @@
 /** Converts the input of the resource form and the text editor to command lines. */
-import type { PrimitiveValues } from '@systole/api/console';
+import type { ConfigurationItem, PrimitiveValues } from '@systole/api/console';
 
 /** Quotes text so that both the configuration parser and a POSIX shell read it as one word. */
 export function quoted(text: string): string {
@@ -43,3 +43,9 @@ export function linesOfText(text: string): readonly string[] {
     words === '' || words.startsWith('#') ? [] : [`${comments.trimStart()}configure ${words}`],
   );
 }
+
+/** A statement only adds to a set of properties or defaults, so the set is deleted first. Otherwise a removed value would stay. */
+export const linesToReplace = (item: ConfigurationItem | undefined, text: string): readonly string[] => [
+  ...(item?.kind.startsWith('set of ') === true ? [`configure delete ${quoted(item.id)}`] : []),
+  ...linesOfText(text),
+];

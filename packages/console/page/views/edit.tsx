@@ -13,7 +13,7 @@ import { Action } from '../components/action.tsx';
 import { verbatim } from '../components/fields.tsx';
 import { PageHeader, Pending } from '../components/layout.tsx';
 import { useConfigurationVersion, useQuery } from '../hooks.ts';
-import { linesOfText, linesToAdd, linesToChange, quoted } from '../model/form-lines.ts';
+import { linesToAdd, linesToChange, linesToReplace, quoted } from '../model/form-lines.ts';
 import { pathTo, urlOf } from '../router.ts';
 import { CheckedForm, useCheck } from './checked-form.tsx';
 import { ResourceForm } from './resource-form.tsx';
@@ -73,9 +73,7 @@ function TextEditor({
 }): JSX.Element {
   const before = item?.text ?? '';
   const [text, setText] = useState(before);
-  // A statement only adds to a set of properties or defaults, so a value that the user has removed would stay.
-  const cleared = item?.kind.startsWith('set of ') === true ? [`configure delete ${quoted(item.id)}`] : [];
-  const lines = text === before ? [] : [...cleared, ...linesOfText(text)];
+  const lines = text === before ? [] : linesToReplace(item, text);
   const { data, error } = useCheck(lines);
   return (
     <CheckedForm label={label} lines={lines} problem={error} findings={data?.findings ?? []}>
