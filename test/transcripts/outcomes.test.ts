@@ -99,6 +99,15 @@ test('a predictable stop of another service requires force', async () => {
   expect(await cluster.shell('--wait resource stop db web')).toBeUndefined();
 });
 
+test('cluster stop requires force if a service cannot leave the node', async () => {
+  const cluster = await serving('location only web rule -inf: #uname ne n1');
+  expect(await cluster.shell('cluster stop')).toMatch(/^this would stop web; nothing was changed.*--force/s);
+  expect([...cluster.running]).toEqual(['web on n1']);
+  await cluster.shell('configure delete only');
+  expect(await cluster.shell('--dry-run cluster stop')).toBeUndefined();
+  expect(cluster.output.error).not.toContain('--force');
+});
+
 test('stopping part of a service stops the rest without force', async () => {
   const cluster = await serving('primitive disk ocf:heartbeat:Dummy\ngroup site disk web');
   expect(await cluster.shell('--wait resource stop disk')).toBeUndefined();

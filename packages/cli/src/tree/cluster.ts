@@ -114,7 +114,7 @@ export const cluster: Level = {
       summary: 'shut down this node gracefully: move its resources away and stop the daemon',
       safety: { simulatedAs: 'procedure stop' },
       details:
-        'Requires --force if the other nodes would lose quorum and stop services. Asks first on a terminal. With --wait, returns when the daemon has exited.',
+        'While other nodes are online, it requires --force if a service would stop, because it cannot move or quorum is lost. Asks first on a terminal. With --wait, returns when the daemon has exited.',
       options: stopOptions,
       arguments: [optional('--all', ['--all'])],
       isRaw: true,

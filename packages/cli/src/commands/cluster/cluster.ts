@@ -29,6 +29,7 @@ export async function service(context: Context, action: ServiceAction): Promise<
 export async function stop(context: Context): Promise<void> {
   const report = await context.client.status();
   const here = report.resources.filter((row) => row.nodes.includes(report.node)).map((row) => row.id);
+  if (here.length > 0 && !context.options.isForced) await needTakeover(context, report);
   const { confirmDeparture, warnOfQuorumLoss } = await import('../../shell/procedure.ts');
   if (report.messages.length > 0) await (await import('../../shell/ticket-warnings.ts')).warnOfTickets(context);
   await warnOfLowerResilience(context, { stoppedNode: report.node });
@@ -53,6 +54,18 @@ export async function stop(context: Context): Promise<void> {
     { node: report.node },
     `${report.node} ${waitMs === undefined ? 'is leaving the cluster' : 'has left the cluster'}`,
   );
+}
+
+/** @throws SystoleError `refused` if a standby of this node would be refused. Stopping the last node asks to stop its services. */
+async function needTakeover(context: Context, { node, nodes, quorate }: StatusReport): Promise<void> {
+  if (!quorate || !nodes.some(({ name, kind, state }) => name !== node && kind === 'member' && state === 'online'))
+    return;
+  const [{ planChange }, { withAttributeUpdate }] = await Promise.all([
+    import('../../shell/unasked-stops.ts'),
+    import('@systole/language/edits/operation'),
+  ]);
+  const cib = await context.client.cib();
+  await planChange(context, cib, withAttributeUpdate(cib, { node, values: { standby: 'on' } }), false);
 }
 
 /** Waits until the daemon has exited. @throws SystoleError `timedOut`, listing the resources that are still running. */
