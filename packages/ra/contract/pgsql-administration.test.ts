@@ -48,7 +48,7 @@ describe('settings', options, () => {
     await pair.begin();
     await configure(pair, 'n1', "shared_preload_libraries = 'missing'");
     await pair.perform('n1 demote', 'n1 stop', 'n1 start');
-    expect((await pair.act('n1', 'promote')).stderr).toContain('could not access file "missing"');
+    expect((await pair.act('n1', 'promote')).stderr).toMatch(/the server did not start: .*missing/);
     await pair.perform('n1 demote', 'n1 stop');
     expect((await pair.act('n1', 'start')).code).toBe(1);
     await pair.perform('n2 promote');

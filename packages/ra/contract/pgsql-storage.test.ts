@@ -255,7 +255,7 @@ describe('a running pair', options, () => {
     await pair.begin();
     await pair.monitorUntil('all connections are in use', async () => {
       for (const _ of [1, 2, 3]) await pair.sqlInBackground('n1', 'SELECT pg_sleep(600)');
-      return (await pair.sh('n1', 'owner psql -l 2>&1 | grep -c "too many clients" || :')) === '1';
+      return (await pair.sh('n1', 'owner psql -l >/dev/null 2>&1 || echo $?')) === '2';
     });
     expect(await pair.act('n1', 'monitor')).toMatchObject({
       code: 191,
