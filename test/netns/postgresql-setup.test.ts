@@ -163,7 +163,7 @@ until grep -q ^disabled ${settings}/start.conf; do kill -0 $!; sleep 0.1; done; 
     );
     await cluster.sh('n1', 'systole --wait resource param pgsql delete require_tls');
     expect(await output('n1', 'systole status')).toContain('systole postgresql encrypt');
-    expect([await replication('n1'), await output('client', login('postgres', 'disable'))]).toEqual(['sync|f', '1']);
+    expect([await replication('n1'), await output('client', login('postgres', 'disable'))]).toEqual(['sync|f', '1\n']);
     const started = await startTimes();
     await cluster.sh('client', `${login('app', 'disable', 'SELECT pg_sleep(600)')} >/dev/null 2>&1 &`);
     await eventually(async () => expect(await sql('n1', 'TABLE pg_stat_activity')).toContain('pg_sleep'));
@@ -185,6 +185,6 @@ until grep -q ^disabled ${settings}/start.conf; do kill -0 $!; sleep 0.1; done; 
     await eventually(async () => expect(await replication('n2')).toBe('sync|t'));
     // The rules still require TLS, so the server must keep its certificate.
     await cluster.sh('n1', 'systole --wait resource param pgsql set require_tls false');
-    expect(await output('client', login('app', 'require'))).toBe('1');
+    expect(await output('client', login('app', 'require'))).toBe('1\n');
   });
 });

@@ -1,7 +1,7 @@
 /** One incident for resources that failed in the same way, together with the services that are stopped because of it. */
 import type { FailureRow, Incident, StatusFinding } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
-import { sh } from '@systole/kernel';
+import { isRefusedStop, sh } from '@systole/kernel';
 import { cleanUp, start } from '@systole/language/edits/remedies';
 import { isCheckFailure } from '@systole/ra/health-check-reasons';
 import { slowCheckHints } from '../findings/health-checks.ts';
@@ -302,7 +302,8 @@ function nextStep(
   if (state === 'crash-loop' && nodes.length === 1)
     return `Fix it on ${where}, or move it away: ${sh`systole resource ban ${top} ${where}`}`;
   if (isOver && !failures.some(isBan)) return `To clear this warning, run: ${command}`;
-  if (isBlocked && failures.some(({ operation }) => operation === 'stop'))
+  // A server that has refused to stop has unsaved data, which a manual stop would lose.
+  if (isBlocked && failures.some(({ operation, result }) => operation === 'stop' && !isRefusedStop(result?.exitReason)))
     return `Fix this and stop it manually on ${where}, then run: ${command}`;
   if (hasCause) return `Fix this on ${where}, then run: ${command}`;
   return instruction(`find the cause with ${log}, fix it, then run: ${command}`);

@@ -189,6 +189,14 @@ describe('failed resources', () => {
     ]);
   });
 
+  test('a server that refuses to stop because of unsaved data is not to be stopped manually', () => {
+    const resources = [resource('db', { failed: true, flags: ['failed', 'blocked'] })];
+    const advice = (reason: string) =>
+      incidents({ resources, failures: [failure('db', 'n1', { operation: 'stop', ...error(reason) })] })[0]?.next;
+    expect(advice('the disk is full')).toContain('stop it manually');
+    expect(advice('refused to stop: the disk is full')).toMatch(/^Fix this on n1, then run: systole resource cleanup/u);
+  });
+
   test('services that depend on a failed one belong to its incident, and unrelated ones do not', () => {
     const found = incidents(
       { resources: [stopped('db'), stopped('app'), stopped('mail')], failures: [failure('db', 'n1')] },
