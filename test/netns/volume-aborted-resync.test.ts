@@ -1,4 +1,4 @@
-/** DRBD declares an outdated copy UpToDate if the primary's disk fails just before their resynchronization begins. */
+/** The primary's disk fails just before a resynchronization begins. DRBD would then declare an Outdated copy UpToDate. */
 import { expect, test } from 'vitest';
 import type { Scene } from '../service-faults/faults.ts';
 import { addAsCommand, brokenLink, failedDisk, volume } from '../service-faults/setups/volume.ts';
@@ -24,6 +24,7 @@ async function failDiskBeforeResync({
   const repairLink = await impose([standby], brokenLink);
   await waitFor(active, "grep -q 'UpToDate/Outdated C r' /proc/drbd");
   expect(await serviceWorks()).toBe(true);
+  await waitFor(standby, "grep -q 'WFConnection.*ds:Inconsistent' /proc/drbd");
   await cluster.sh(active, holdHandlers);
   await repairLink();
   await waitFor(active, 'test -e /run/held');
@@ -31,9 +32,8 @@ async function failDiskBeforeResync({
   const acknowledged = observer.acknowledged().map(String);
   const repairDisk = await impose([active], failedDisk);
   await waitFor(active, "dmesg | grep -q 'Failed -> Diskless'");
-  // The monitor's disconnect waits for the handler, which must therefore finish without drbdsetup.
-  await waitFor(active, 'grep -q cs:Disconnecting /proc/drbd');
-  await cluster.sh(active, "touch /run/continue; dmesg | grep 'Failed ) pdsk( Consistent -> UpToDate'");
+  expect(await cluster.sh(active, 'cat /proc/drbd')).not.toContain('/UpToDate');
+  await cluster.sh(active, 'touch /run/continue');
   await waitFor(standby, "grep -qE 'ro:Primary|ds:Outdated/DUnknown' /proc/drbd");
   expect(await cluster.sh(standby, 'cat /proc/drbd')).toContain('ro:Secondary');
 
@@ -44,7 +44,7 @@ async function failDiskBeforeResync({
 }
 
 test(
-  'that copy is not promoted, and the disk returns with every write from before its failure',
+  'the outdated copy is never used, and the disk returns with every write',
   {
     ...skipIf(tooSlow, notHere, needs('/usr/bin/linux.uml', 'debootstrap', ...volume.needs).unmet),
     timeout: 1_800_000,
@@ -54,7 +54,6 @@ test(
     const cells = await Array.fromAsync(
       runFaults({ ...volume, configure: addAsCommand }, [fault], await buildDebianPackage()),
     );
-    // A known limit (see the agent's DESIGN.md): between the failure and the disconnect, writes reach only the outdated copy.
-    expect(cells.map(({ violations }) => ({ ...violations, 'no lost write': undefined }))).toEqual([{}]);
+    expect(cells.map(({ violations }) => violations)).toEqual([{}]);
   },
 );

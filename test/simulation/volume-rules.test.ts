@@ -39,6 +39,8 @@ const proofFacts: readonly Partial<VolumeFacts>[] = [
     isSuspended: [false, true],
   }),
   { isStrict: true, replication: 'SyncSource' },
+  { isStrict: true, replication: 'WFBitMapS' },
+  ...combinationsOf<Partial<VolumeFacts>>({ isWithheld: [false, true], isPeerServing: [false, true], isStrict: [false, true] }),
   ...combinationsOf<Partial<VolumeFacts>>({
     hasDifferences: [true],
     isSource: [false, true],
@@ -73,6 +75,7 @@ const assignments = (facts: VolumeFacts): string =>
   `unproven=${flag(facts.isUnproven)} continued_alone=${flag(facts.hasContinuedAlone)} ` +
   `shared_position=${flag(facts.hasSharedPosition)} unconfirmed=${flag(facts.isUnconfirmed)} ` +
   `source_kib=${facts.isSource === true ? 4 : ''} both_kept=${flag(facts.isKeptByBoth)} strict=${flag(facts.isStrict)} ` +
+  `withheld=${flag(facts.isWithheld)} peer_state=${facts.isPeerServing === true ? 'primary' : ''} ` +
   `stalled_ms=${facts.isHungAlone === true ? 60_000 : 0} answered_ms=20000 ` +
   `peer_stale=${flag(facts.isPeerStale)} comparing=${flag(facts.isComparing)} unsynced_kib=${facts.hasDifferences === true ? 4 : 0}`;
 

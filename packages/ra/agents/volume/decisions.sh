@@ -17,6 +17,8 @@
 #   source_kib        how much a complete comparison has found to differ, if this copy is known to be the right one
 #   both_kept         set if both nodes have kept their versions of the differing blocks
 #   peer_crashed      set from a takeover until the whole volume has been compared
+#   withheld          set if the copy is Outdated, but marked as Inconsistent for DRBD
+#   peer_state        the state in the peer's report, while this copy is a secondary that is not connected
 #   strict            set if the volume requires two copies
 #   exposed           set if the link must be encrypted, but the kernel would not enforce that
 #   stalled_ms        how long requests have been waiting for the disk, without any of them completing
@@ -63,7 +65,7 @@ is_source_of_repair() {
 
 # During a resynchronization, each new write also reaches both disks.
 has_second_copy() {
-	case $replication:$peer_disk in Established:UpToDate | WFBitMapS:* | SyncSource:* | PausedSyncS:*) return 0 ;; *) return 1 ;; esac
+	case $replication:$peer_disk in Established:UpToDate | SyncSource:* | PausedSyncS:*) return 0 ;; *) return 1 ;; esac
 }
 
 may_write() {
@@ -162,6 +164,11 @@ is_complete() {
 	case ${1#*:*:*:*:} in 1:*) return 0 ;; *) return 1 ;; esac
 }
 
+# A withheld copy is overwritten whatever the generations say, so the peer must be a running primary with the record.
+must_withhold() {
+	[ "$holder:$strict" = peer: ] && { [ "$peer_state" = primary ] || [ "$peer_state" = connected ]; }
+}
+
 # Sets `step` to what the monitor does next, or to nothing.
 choose_step() {
 	step=''
@@ -180,7 +187,7 @@ choose_step() {
 	else
 		choose_secondary_step
 	fi
-	case $exposed:$step in yes:connect*) step='' ;; esac
+	case $exposed:$step in yes:connect* | yes:withhold) step='' ;; esac
 }
 
 choose_primary_step() {
@@ -210,6 +217,10 @@ choose_secondary_step() {
 		step=$verdict
 	elif [ "$holder" = peer ] && ! is_connected && { [ "$disk" = UpToDate ] || [ "$disk" = Consistent ]; }; then
 		step=outdate
+	elif [ -n "$withheld" ] && ! is_connected && ! must_withhold; then
+		step=restore
+	elif [ "$disk:$withheld:$verdict" = Outdated::connect ] && must_withhold; then
+		step=withhold
 	elif [ "$connection $verdict" = 'StandAlone connect' ]; then
 		step=connect
 		[ "$holder" != peer ] || step=connect_discarding

@@ -159,7 +159,7 @@ agent_locate() {
 		refuse $OCF_ERR_GENERIC "the disk has failed and missed writes. The current data is on the disk of $peer, which \"mount -t ext4\" can mount" || return
 	need_disk || return
 	generation=$(metadata "$backing" get-gi) || refuse $OCF_ERR_GENERIC "cannot read DRBD's metadata on $backing" || return
-	is_complete "$generation" ||
+	is_complete "$generation" || is_withheld_copy "$generation" ||
 		refuse $OCF_ERR_GENERIC "the copy on $backing is incomplete, because its synchronization was interrupted" || return
 	echo "$backing"
 }

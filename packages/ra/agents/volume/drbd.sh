@@ -41,7 +41,7 @@ warn() {
 # Sets DRBD's facts for decisions.sh, and `is_up`. Fails if the state cannot be read.
 read_state() {
 	is_up='' role=Secondary disk=Diskless connection=StandAlone replication=Off peer_role=Unknown peer_disk=DUnknown
-	suspended=no size_kib=0 unsynced_kib=0 written_kib=0 read_kib=0 pending_requests=0 verifying=''
+	suspended=no size_kib=0 unsynced_kib=0 written_kib=0 read_kib=0 pending_requests=0 verifying='' withheld=''
 	recall_proof
 	[ -e /proc/drbd ] || return 0
 	[ -d "$runtime" ] || command -v drbdsetup >/dev/null || return 0
@@ -65,6 +65,7 @@ read_state() {
 		peer-device/out-of-sync:*) unsynced_kib=${word#*:} ;;
 		esac
 	done
+	recall_withheld
 }
 
 # Sets the facts that the handlers need, without drbdsetup. DRBD 8.4 runs one such command at a time, and some of them wait for a
@@ -81,6 +82,7 @@ END
 	is_number "$unsynced_kib" && read -r device_sectors <"/sys/block/drbd$minor/size" || return
 	size_kib=$((device_sectors / 2))
 	case $connection in Connected | *Sync* | WFBitMap? | Verify? | Ahead | Behind) connection=Connected ;; esac
+	recall_withheld
 }
 
 # Runs drbdadm on this volume's file alone, so that a mistake in another resource's file does not matter.

@@ -53,7 +53,8 @@ agent_resync_source() {
 # Runs before the peer overwrites parts of this copy. DRBD reconnects by itself, also in a machine that has been restored with its
 # memory, so each resynchronization needs a monitor's verdict.
 agent_resync_target() {
-	[ ! -e "$runtime/resync-allowed" ] || { forget resync-allowed && return; }
-	read_state_in_handler && ! needs_proof_for_resync && return
-	decline "resynchronization postponed until the next monitor has checked this copy"
+	[ -e "$runtime/resync-allowed" ] || { read_state_in_handler && ! needs_proof_for_resync; } ||
+		decline "resynchronization postponed until the next monitor has checked this copy"
+	forget resync-allowed
+	end_withholding || decline "resynchronization postponed: cannot remove $withheld_file"
 }

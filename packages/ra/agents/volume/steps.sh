@@ -9,7 +9,7 @@ reattach_interval_ms=20000
 quorum_mode_interval_ms=30000
 # DRBD tries to connect every 3 s.
 unreachable_ms=15000
-# Enough to reset a copy, or to outdate it, and then to connect it.
+# Enough to reset a copy, or to outdate and withhold it, and then to connect it.
 steps_per_monitor=3
 # On an overloaded node, the remaining steps are left to the next monitor, so that this one does not time out.
 steps_time_ms=10000
@@ -74,6 +74,7 @@ attach() {
 	is_drbd8 || ! has_never_replicated "$(metadata "$backing" get-gi)" || : >"$runtime/first-size"
 	configuration_for "$backing" && write_configuration || return
 	remember_disk_size
+	check_withheld_file || return
 	output=$(bring_up 2>&1 </dev/null) && return
 	log "$output"
 	summarize_failure

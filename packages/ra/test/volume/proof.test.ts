@@ -17,7 +17,7 @@ const commits = (node: Machine, count: number): Machine =>
 
 /** What has become of the copy. */
 const fate = (node: Machine): string =>
-  `${node.disk().state === 'Inconsistent' ? 'reset' : 'kept'}, ${node.drbd.connection}, score ${node.score}`;
+  `${node.disk().generation.startsWith('0000000000000004') ? 'reset' : 'kept'}, ${node.drbd.connection}, score ${node.score}`;
 function started(node: Machine): Machine {
   // A start waits for the peer.
   expect(node.after('sleep *', { shell: 'echo 2000.00 0.00 >proc/uptime' }).run('start').code).toBe(0);

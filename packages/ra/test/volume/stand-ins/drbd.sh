@@ -166,6 +166,8 @@ set_generation() {
 	case $1 in
 	*:0:0:0:1:1) store "$disk_file" state=Consistent generation="$(echo "${1%%:*}" | tr a-f A-F):$zero:$zero:$zero" ;;
 	"${zero%0}4:0:0:0:0:0:0:0:0:0:0") store "$disk_file" state=Inconsistent generation="${zero%0}4:$zero:$zero:$zero" ;;
+	"$generation:0:0:0:0:0:0:0") store "$disk_file" state=Inconsistent ;;
+	"$generation:1:0:0:0:0:0:0") store "$disk_file" state=Outdated ;;
 	*) unsupported ;;
 	esac
 }

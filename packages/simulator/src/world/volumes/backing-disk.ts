@@ -19,6 +19,8 @@ export interface BackingDisk {
   /** Its bitmap is full, so the next resynchronization copies everything. */
   isInvalid: boolean;
   isPeerOutdated: boolean;
+  /** It is Outdated, but DRBD treats it as Inconsistent. */
+  isWithheld: boolean;
   /** It lost power as the primary, so it may have writes that the peer never received. */
   hasCrashed: boolean;
 }
@@ -34,6 +36,7 @@ export const blankMetadata = {
   history: [],
   isInvalid: true,
   isPeerOutdated: false,
+  isWithheld: false,
   hasCrashed: false,
 } as const;
 

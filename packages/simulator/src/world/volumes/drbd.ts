@@ -119,8 +119,8 @@ export class Drbd {
   /** If that aborts a resynchronization before it has begun, DRBD declares the outdated target UpToDate. */
   detach(device: Device): void {
     const peer = this.#reachablePeerOf(device);
-    if (device.replication === 'WFBitMapS' && this.#isAwaitingSource && peer?.disk === 'Outdated')
-      setDisk(peer, 'UpToDate');
+    const isOutdated = peer?.disk === 'Outdated' && peer.backing?.isWithheld !== true;
+    if (device.replication === 'WFBitMapS' && this.#isAwaitingSource && isOutdated) setDisk(peer, 'UpToDate');
     device.backing = undefined;
     device.disk = 'Diskless';
   }
@@ -370,7 +370,9 @@ export class Drbd {
 
 function setDisk(device: Device, state: 'Inconsistent' | 'Outdated' | 'UpToDate'): void {
   device.disk = state;
-  if (device.backing !== undefined) device.backing.state = state === 'UpToDate' ? 'Consistent' : state;
+  if (device.backing === undefined) return;
+  device.backing.state = state === 'UpToDate' ? 'Consistent' : state;
+  device.backing.isWithheld = false;
 }
 
 interface Resync {
@@ -400,7 +402,7 @@ function directionOf(
   }
   const where = (test: (source: BackingDisk, target: BackingDisk) => boolean): Resync | undefined =>
     test(a, b) ? pairs[0] : test(b, a) ? pairs[1] : undefined;
-  const resync =
+  const byGenerations =
     a.generation === b.generation
       ? (where((from, to) => from.state !== 'Inconsistent' && to.state === 'Inconsistent') ??
         where((from) => from.base !== undefined) ??
@@ -412,6 +414,7 @@ function directionOf(
         (isRelated(a, b) ? undefined : 'unrelated data') ??
         pairs.find(({ source, target }) => target.discardsOnSplitBrain && !source.discardsOnSplitBrain) ??
         'split brain');
+  const resync = byGenerations === 'unrelated data' ? byGenerations : (where((from, to) => from.state !== 'Inconsistent' && to.isWithheld) ?? byGenerations);
   if (typeof resync === 'string') return resync;
-  return resync.source.disk === 'Inconsistent' || resync.target.role === 'Primary' ? 'unusable data' : resync;
+  return resync.source.disk === 'Inconsistent' || resync.source.backing?.isWithheld === true || resync.target.role === 'Primary' ? 'unusable data' : resync;
 }

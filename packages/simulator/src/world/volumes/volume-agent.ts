@@ -230,10 +230,12 @@ export class VolumeAgent {
     if (isJudged && disk === 'Consistent' && contents?.base !== undefined) this.#hasContinuedAlone = true;
     if (!(yield* this.#setCopyReport(ownReport(facts, evidence))) || !isJudged) return facts;
     const known = { ...facts, isUnproven: this.#isUnproven, hasContinuedAlone: this.#hasContinuedAlone };
-    const verdict = rules.judgeCopy({ ...known, ...evidence, isSecond: machine === 2, peer: reportFrom(cib(), peer) });
+    const report = reportFrom(cib(), peer);
+    const verdict = rules.judgeCopy({ ...known, ...evidence, isSecond: machine === 2, peer: report });
     this.#isResyncAllowed = verdict === 'connect';
     if (verdict === 'connect') this.#isUnproven = false;
-    const judged = { ...known, verdict, isUnproven: this.#isUnproven };
+    const isPeerServing = ['primary', 'connected'].includes(report?.state ?? '');
+    const judged = { ...known, verdict, isPeerServing, isUnproven: this.#isUnproven };
     yield* this.#setCopyReport(ownReport(judged, evidence));
     return judged;
   }
@@ -268,6 +270,16 @@ export class VolumeAgent {
     if (device?.backing === undefined || device.connection === 'Connected') return;
     drbd.down(machine);
     Object.assign(device.backing, blankMetadata);
+    this.#attach();
+  }
+
+  #setWithheld(isWithheld: boolean): void {
+    const [device, { drbd, machine }] = [this.#device, this.#parts];
+    if (device?.backing === undefined) return;
+    drbd.disconnect(device);
+    if (device.disk !== 'Outdated') return;
+    drbd.down(machine);
+    device.backing.isWithheld = isWithheld;
     this.#attach();
   }
 
@@ -323,6 +335,7 @@ export class VolumeAgent {
     else if (step === 'outdate' || step === 'yield') drbd.outdate(device);
     else if (step === 'disconnect' || step === 'repair') drbd.disconnect(device);
     else if (step === 'suspend') device.isSuspended = true;
+    else if (step === 'withhold' || step === 'restore') this.#setWithheld(step === 'withhold');
     else if (step === 'reset') this.#reset();
     else if (step === 'confirm') this.#parts.startBackground(this.#compareRecentWrites());
     else if (step === 'connect' || step === 'connect_discarding') drbd.connect(device, step !== 'connect');
@@ -348,6 +361,7 @@ export class VolumeAgent {
       hasSharedPosition: this.#sharedPosition !== undefined,
       isUnconfirmed: this.#parts.savedLogs.length > 0,
       isPeerStale: this.#isPeerStale,
+      isWithheld: backing?.isWithheld === true,
       isStrict: this.isStrict,
       isHungAlone:
         this.#device !== undefined && this.#parts.drbd.isHungAlone(this.#device, STALL_LIMIT_MS, STALL_LEAD_MS),

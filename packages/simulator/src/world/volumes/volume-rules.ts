@@ -28,6 +28,10 @@ export interface VolumeFacts extends Readonly<DeviceState> {
   readonly isSource?: boolean;
   /** Both nodes have kept their versions of them. */
   readonly isKeptByBoth?: boolean;
+  /** The copy is Outdated, but marked as Inconsistent for DRBD. */
+  readonly isWithheld?: boolean;
+  /** The peer reports that it is the primary, or has not noticed the disconnect yet. */
+  readonly isPeerServing?: boolean;
   /** The volume requires two copies. */
   readonly isStrict?: boolean;
   /** The disk has not responded for longer than the limit, while the peer's has. */
@@ -47,6 +51,8 @@ export type VolumeStep =
   | 'reset'
   | 'yield'
   | 'suspend'
+  | 'withhold'
+  | 'restore'
   | 'confirm'
   | 'repair';
 
@@ -89,7 +95,7 @@ export class VolumeRules {
   }
 
   mayWrite(facts: DeviceState & Pick<VolumeFacts, 'isStrict'>): boolean {
-    return facts.isStrict !== true || isPeerCurrent(facts) || ['WFBitMapS', 'SyncSource'].includes(facts.replication);
+    return facts.isStrict !== true || isPeerCurrent(facts) || facts.replication === 'SyncSource';
   }
 
   mustAbandonDisk(facts: VolumeFacts): boolean {
@@ -136,6 +142,10 @@ export class VolumeRules {
     if (verdict === 'reset' || verdict === 'yield') return verdict;
     if (holder === 'peer' && connection !== 'Connected' && (disk === 'UpToDate' || disk === 'Consistent'))
       return 'outdate';
+    const { isWithheld = false, isPeerServing = false, isStrict = false } = facts;
+    const mustWithhold = holder === 'peer' && !isStrict && isPeerServing;
+    if (isWithheld && connection !== 'Connected' && !mustWithhold) return 'restore';
+    if (disk === 'Outdated' && !isWithheld && verdict === 'connect' && mustWithhold) return 'withhold';
     if (connection !== 'StandAlone' || verdict !== 'connect') return undefined;
     return holder === 'peer' ? 'connect_discarding' : 'connect';
   }
