@@ -40,7 +40,11 @@ const proofFacts: readonly Partial<VolumeFacts>[] = [
   }),
   { isStrict: true, replication: 'SyncSource' },
   { isStrict: true, replication: 'WFBitMapS' },
-  ...combinationsOf<Partial<VolumeFacts>>({ isWithheld: [false, true], isPeerServing: [false, true], isStrict: [false, true] }),
+  ...combinationsOf<Partial<VolumeFacts>>({
+    isWithheld: [false, true],
+    isPeerServing: [false, true],
+    isStrict: [false, true],
+  }),
   ...combinationsOf<Partial<VolumeFacts>>({
     hasDifferences: [true],
     isSource: [false, true],

@@ -13,11 +13,12 @@ import {
 } from '@systole/diagnostics/findings/replicas';
 import { volumeFindings } from '@systole/diagnostics/findings/volume-copies';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
+import { forecastOf } from '@systole/diagnostics/outcome/forecast';
 import { refusalOfBrokenPromotion, unfitTarget } from '@systole/diagnostics/questions/broken-promotions';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { inject } from '@systole/pe';
 import { serviceDefinitions, serviceRows } from '@systole/services/state/service-rows';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { servicesWithData } from '../src/resilience/local-data.ts';
 import { analyzeLosses } from '../src/resilience/losses.ts';
 import { risksOf } from '../src/resilience/risks.ts';
@@ -341,6 +342,30 @@ test('a difference is reported once, with its files and the way to choose a sour
 test('a strict volume does not promise to survive the loss of one of its nodes', async () => {
   const cib = edited(copies('in-sync', 'in-sync'), ['resource param wiki-volume set strict true']);
   expect(await summaryOf(cib)).toMatch(/^Would not survive the loss of n1 or n2: wiki would wait for its second copy/u);
+});
+
+describe('a change of a strict volume', () => {
+  const strict = (cib: Cib): Cib => edited(cib, ['resource param wiki-volume set strict true']);
+  const forecast = (cib: Cib, command: string) => forecastOf(cib, edited(cib, [command]), present);
+
+  test.each(['n1', 'n2'])('that drains %s stops its service', (node) => {
+    expect(forecast(copies('in-sync', 'in-sync'), `node standby ${node}`).stops).toEqual([]);
+    expect(forecast(strict(copies('in-sync', 'in-sync')), `node standby ${node}`)).toMatchObject({
+      stops: ['wiki'],
+      reasons: [expect.stringMatching(/would wait for its second copy.*service set wiki --no-strict/u)],
+    });
+  });
+
+  test('may stop the service, unless its writes are waiting', () => {
+    expect(forecast(strict(copies('in-sync', 'in-sync')), 'resource stop wiki').stops).toEqual([]);
+    expect(forecast(strict(copies('in-sync', undefined, 'n1')), 'resource stop wiki').reasons).toEqual([
+      expect.stringContaining('its node would be fenced'),
+    ]);
+  });
+
+  test.each(['node online n2', 'resource param wiki-volume set strict false'])('never blocks "%s"', (command) => {
+    expect(forecast(strict(copies('in-sync', undefined, 'n1')), command).stops).toEqual([]);
+  });
 });
 
 test('the status shows since when only one copy is current', () => {

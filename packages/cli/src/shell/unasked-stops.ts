@@ -2,7 +2,7 @@
 import type { Cib } from '@systole/cib';
 import { disturbances, namesInPlan } from '@systole/diagnostics/decision/plan';
 import { forecastOf } from '@systole/diagnostics/outcome/forecast';
-import { type PlannedChange, servicesNamed } from '@systole/diagnostics/outcome/verdict';
+import { type Forecast, type PlannedChange, servicesNamed } from '@systole/diagnostics/outcome/verdict';
 import { withQuorum } from '@systole/cib';
 import { indented, SystoleError } from '@systole/kernel';
 import { present, setTimeZone } from '../host/time-zone.ts';
@@ -22,7 +22,7 @@ export async function planChange(
   const status = await context.client.status();
   setTimeZone(status.timeZone);
   // Nothing can be predicted from the part of a CIB that ACLs let the user read.
-  const forecast =
+  const forecast: Forecast =
     status.isPartial === true
       ? { touched: status.resources.map(({ id }) => id), stops: [] }
       : forecastOf(before, after, present());
@@ -40,7 +40,7 @@ export async function planChange(
     .map((step) => step.text);
   throw new SystoleError(
     'refused',
-    `${text}; nothing was changed:${indented(steps)}\nTo stop it anyway, use --force.`,
+    `${text}; nothing was changed:${indented([...(forecast.reasons ?? []), ...steps])}\nTo stop it anyway, use --force.`,
     {
       details: { stops: forecast.stops },
     },

@@ -4,11 +4,12 @@ import { readClusterState, servicesIn } from '@systole/pe';
 import { plannedChanges, type Present } from '../decision/plan.ts';
 import { affectedBy } from '../decision/remaining-actions.ts';
 import { settled } from '../decision/stranded-services.ts';
-import { lostServices, type Services } from './lost-services.ts';
+import { lostServices } from './lost-services.ts';
+import { strictVolumeOutages } from './strict-volumes.ts';
 import type { Forecast } from './verdict.ts';
 
 export function forecastOf(before: Cib, after: Cib, present: Present): Forecast {
-  const servicesOf = (cib: Cib): Services => servicesIn(readClusterState(policyInput(cib, 'recorded'), present));
+  const servicesOf = (cib: Cib) => servicesIn(readClusterState(policyInput(cib, 'recorded'), present));
   const now = servicesOf(withQuorum(before, true));
   if (!now.values().some(({ state }) => state === 'up')) return { touched: [], stops: [] };
   const touched = plannedChanges(withQuorum(after, true), present).flatMap(({ rsc }) => (rsc ? resourceIdOf(rsc) : []));
@@ -21,7 +22,14 @@ export function forecastOf(before: Cib, after: Cib, present: Present): Forecast 
     (resource) => !isUndecided({ operation: 'stop', resource }),
   );
   const anyway = lost.length === 0 ? now : servicesOf(settled(atRest(before), present));
-  return { touched, stops: lost.filter((name) => anyway.get(name)?.state === 'up') };
+  const stops = lost.filter((name) => anyway.get(name)?.state === 'up');
+  const strict = strictVolumeOutages(after.configuration, [now, predicted], touched);
+  if (strict.length === 0) return { touched, stops };
+  return {
+    touched,
+    stops: [...new Set([...stops, ...strict.flatMap(({ servers }) => servers)])],
+    reasons: strict.map(({ reason }) => reason),
+  };
 }
 
 /** A restart stops its resources only for a moment. */

@@ -23,6 +23,8 @@ export interface Forecast {
   readonly touched: readonly string[];
   /** The running primitives that it would leave stopped, although it does not ask for that. */
   readonly stops: readonly string[];
+  /** Explains the stops that the plan does not show. */
+  readonly reasons?: readonly string[];
 }
 
 export interface Request {

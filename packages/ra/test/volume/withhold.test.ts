@@ -44,7 +44,11 @@ test('it is incomplete as soon as a resynchronization begins', () => {
   const node = withheld();
   expect(node.handler('before-resync-target').code).toBe(0);
   node.set({ cluster: { peerReport: '' } }).run('monitor');
-  expect([node.drbd.disk, node.replicationCodes?.[0], node.run('locate').code]).toEqual(['Inconsistent', 'incomplete', 1]);
+  expect([node.drbd.disk, node.replicationCodes?.[0], node.run('locate').code]).toEqual([
+    'Inconsistent',
+    'incomplete',
+    1,
+  ]);
 });
 
 test('a note from another generation does not make a copy complete', () => {

@@ -199,12 +199,12 @@ export function freeNumbers(nodes: readonly StorageNode[], volumes: readonly Vol
 }
 
 /** A rollback copies back what the service has written to the volume. */
-export const spaceWarnings = ({ node, storage }: StorageNode): readonly string[] =>
+export const spaceRisks = ({ node, storage }: StorageNode): readonly string[] =>
   storage.directories
     .filter(({ bytes, freeBytes }) => bytes > freeBytes)
     .map(
       ({ path }) =>
-        `${node} has no room for a second copy of ${path}. If the service changes its data and then fails to start, the rollback waits until you have freed space`,
+        `${node} has no room for a second copy of ${path}. If the service changed its data and then failed to start, the rollback could not finish. Free some space, or use --force`,
     );
 
 export interface VolumeObjections {

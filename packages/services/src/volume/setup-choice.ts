@@ -10,6 +10,7 @@ import type { Surveys } from '../definition/preflight.ts';
 import { withoutReplicatedFiles } from '../definition/replicated-files.ts';
 import { diskOn, type ServiceRequest, type StorageRequest } from '../definition/request.ts';
 import { unitsOf } from '../definition/settings.ts';
+import { isWithin } from '../state/service-data.ts';
 import {
   type Candidate,
   chooseNodes,
@@ -25,6 +26,7 @@ import {
   protectionProblems,
   sizeOf,
   type StorageNode,
+  spaceRisks,
   storageProblems,
   unchanged,
   type VolumeObjections,
@@ -137,8 +139,18 @@ export function setupObjections(choice: SetupChoice): VolumeObjections {
     }),
   ];
   // The user IDs in a container do not depend on its host's accounts.
-  return { problems, risks: project === undefined ? ownerProblems(from, to) : [] };
+  const ofProgram = project === undefined ? ownerProblems(from, to) : omittedVolumes(choice);
+  return { problems, risks: [...ofProgram, ...spaceRisks(from)] };
 }
+
+/** After a failover, the containers would find these volumes empty or outdated. */
+const omittedVolumes = ({ surveys, directories }: SetupChoice): readonly string[] =>
+  [...new Set(foundDirectories(surveys))]
+    .filter((path) => !directories.some((directory) => isWithin(path, directory)))
+    .map(
+      (path) =>
+        `the project's volume ${path} would not be replicated. Add ${sh`--data ${path}`}, or use --force if a failover does not need it`,
+    );
 
 export function planSetup(choice: SetupChoice, { suffix, ids }: Fresh): VolumePlan {
   const { request, storage, directories, candidates, pair, numbers } = choice;

@@ -282,6 +282,34 @@ describe('the plan for a new volume', () => {
     expect(volumeOf({ found, request: waived })).toMatchObject({ encrypt: false, strict: true });
   });
 
+  const risks = (changes: Partial<SetupFacts>) =>
+    setupObjections(
+      chooseSetup({
+        ...facts,
+        found: [candidate('n1'), candidate('n2', { ...data, freeBytes: 200 * mib })],
+        ...changes,
+      }),
+    ).risks;
+
+  test('needs --force to leave out a volume of a Compose project', () => {
+    const shop = service('shop --compose /srv/shop');
+    const stateDirectories = ['/var/lib/wiki/uploads', '/var/lib/docker/volumes/shop_db/_data'];
+    const programs = surveyed(
+      shop,
+      ['n1', 'n2'].map((name) => surveyOf(name, { stateDirectories })),
+    );
+    expect(risks({ request: shop, surveys: { ...facts.surveys, programs } })).toEqual([
+      expect.stringContaining('Add --data /var/lib/docker/volumes/shop_db/_data'),
+    ]);
+  });
+
+  test('needs --force if a rollback would have no room for the data', () => {
+    expect(risks({})).toEqual([]);
+    expect(risks({ found: [candidate('n1'), candidate('n2', { ...data, freeBytes: mib })] })).toEqual([
+      expect.stringMatching(/n2 has no room.*--force/u),
+    ]);
+  });
+
   test('is refused while a node that may have the data cannot be checked', () => {
     const surveys = { ...facts.surveys, unchecked: ['n3 cannot be checked: it is offline'] };
     expect(() => chooseSetup({ ...facts, surveys })).toThrow('n3 cannot be checked');

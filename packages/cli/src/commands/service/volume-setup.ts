@@ -4,7 +4,7 @@ import { sh } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import type { Surveys } from '@systole/services/definition/preflight';
 import { diskOn, type ServiceRequest, type StorageRequest } from '@systole/services/definition/request';
-import { spaceWarnings, unchanged } from '@systole/services/volume/checks';
+import { unchanged } from '@systole/services/volume/checks';
 import type { VolumePlan } from '@systole/services/volume/plan';
 import {
   chooseSetup,
@@ -76,7 +76,6 @@ export async function planVolume(
     [...clusterProblems(configuration, await clusterSettings(context), fencing), ...problems],
     [...risks, ...(await firewallProblems(context, name, choice.numbers.port, choice.pair, nodes))],
   );
-  for (const text of spaceWarnings(choice.pair[0])) context.remark(`warning: ${text}`);
   const plan = planSetup(choice, { suffix: newSuffix(), ids: [newCopyId(), newCopyId()] });
   if (plan.volume.encrypt === true) await needEsp(context, what, plan.volume, choice.pair);
   return plan;

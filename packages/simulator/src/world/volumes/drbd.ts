@@ -414,7 +414,14 @@ function directionOf(
         (isRelated(a, b) ? undefined : 'unrelated data') ??
         pairs.find(({ source, target }) => target.discardsOnSplitBrain && !source.discardsOnSplitBrain) ??
         'split brain');
-  const resync = byGenerations === 'unrelated data' ? byGenerations : (where((from, to) => from.state !== 'Inconsistent' && to.isWithheld) ?? byGenerations);
+  const resync =
+    byGenerations === 'unrelated data'
+      ? byGenerations
+      : (where((from, to) => from.state !== 'Inconsistent' && to.isWithheld) ?? byGenerations);
   if (typeof resync === 'string') return resync;
-  return resync.source.disk === 'Inconsistent' || resync.source.backing?.isWithheld === true || resync.target.role === 'Primary' ? 'unusable data' : resync;
+  return resync.source.disk === 'Inconsistent' ||
+    resync.source.backing?.isWithheld === true ||
+    resync.target.role === 'Primary'
+    ? 'unusable data'
+    : resync;
 }
