@@ -62,14 +62,14 @@ export class VolumeTrio implements AsyncDisposable {
     }
   }
 
-  async addWiki(options = ''): Promise<void> {
+  async addWiki(options = '', disk = '/dev/ubdb'): Promise<void> {
     const { cluster } = this;
     for (const node of dataNodes)
       await cluster.sh(node, `cat >/opt/wiki.py <<'END'${server}END\necho 8080 >/etc/wiki.conf; mkdir /var/lib/wiki`);
     await cluster.sh('n1', createDatabase);
     await this.systole(
       `service add wiki --command '/usr/bin/python3 /opt/wiki.py' --ip ${serviceAddress} --check http://localhost:8080/ ` +
-        `--data /var/lib/wiki --disk n1=/dev/ubdb --disk n2=/dev/ubdb ${options}`,
+        `--data /var/lib/wiki --disk n1=${disk} --disk n2=${disk} ${options}`,
     );
     for (const node of dataNodes) await cluster.sh(node, 'sync');
     const hosts = [serviceAddress, ...dataNodes.map((node) => cluster.lab.address(node))];

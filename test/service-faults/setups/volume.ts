@@ -55,6 +55,8 @@ const useTable = (target: string): string =>
 
 export const dataDisk = '/dev/mapper/data';
 
+export const createDataDisk = `modprobe dm-mod; dmsetup create --noudevsync data --table '0 ${sectors} ${workingDisk}'; ln -sf ../dm-0 ${dataDisk}`;
+
 /** Every request to the disk fails. */
 export const failedDisk: Condition = { begin: useTable('error'), end: useTable(workingDisk) };
 
@@ -93,11 +95,7 @@ export const volume: Setup = {
     await cluster.onAll(`cat >/opt/wiki.py <<'END'${server}END
 printf '[Service]\nExecStart=/usr/bin/python3 /opt/wiki.py\n' >/lib/systemd/system/wiki.service
 echo 8080 >/etc/wiki.conf; mkdir /var/lib/wiki`);
-    await atEveryBoot(
-      cluster.machines,
-      'disk',
-      `modprobe dm-mod; dmsetup create --noudevsync data --table '0 ${sectors} ${workingDisk}'; ln -sf ../dm-0 ${dataDisk}`,
-    );
+    await atEveryBoot(cluster.machines, 'disk', createDataDisk);
     await publishKernelState(cluster, '/proc/drbd');
     await cluster.sh('n1', `${createDatabase}\nsystemctl start wiki`);
   },
