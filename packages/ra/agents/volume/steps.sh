@@ -72,7 +72,8 @@ attach() {
 	echo "$own_id $backing" >"$runtime/disk"
 	# DRBD 9 would use this whole disk until it has seen the peer's, and then refuse a smaller one.
 	is_drbd8 || ! has_never_replicated "$(metadata "$backing" get-gi)" || : >"$runtime/first-size"
-	configuration_for "$backing" && write_configuration || return
+	configuration_for "$backing"
+	{ [ -e "$runtime/drbd.conf" ] && is_configuration_written; } || write_configuration || return
 	remember_disk_size
 	check_withheld_file || return
 	output=$(bring_up 2>&1 </dev/null) && return
@@ -222,7 +223,7 @@ describe_unreachable_peer() {
 publish_protection() {
 	protection=${strict:+strict}
 	[ -z "$encrypted" ] || ! is_connected || ! has_received_data || protection="encrypt${protection:+ $protection}"
-	[ -z "$protection" ] && [ ! -e "$runtime/sent-$protection_attribute" ] || publish_attribute "$protection_attribute" "${protection:-none}"
+	{ [ -z "$protection" ] && [ ! -e "$runtime/sent-$protection_attribute" ]; } || publish_attribute "$protection_attribute" "${protection:-none}"
 }
 
 publish() {

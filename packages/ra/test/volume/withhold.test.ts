@@ -33,6 +33,13 @@ test.for([
   expect([node.drbd.disk, node.read(note)]).toEqual(['Outdated', undefined]);
 });
 
+test('removing the mark needs no free space', () => {
+  const node = withheld().set({ cluster: { peerReport: '' } });
+  node.shell('mkdir etc/drbd.d/systole-wiki.res.new');
+  node.run('monitor');
+  expect(node.drbd.disk).toBe('Outdated');
+});
+
 test('an operator can promote it, also after a restart', () => {
   const node = withheld();
   expect(node.run('stop').code).toBe(0);
