@@ -141,7 +141,7 @@ describe('the witness', () => {
 });
 
 test('a secondary that DRBD reconnects by itself, as after a snapshot with memory, is checked before each resynchronization', () => {
-  const node = secondary().set({ drbd: disconnected, ...peerAlone(201) });
+  const node = secondary().set({ drbd: disconnected, ...peerAlone(201, `proven - ${later}`) });
   expect(node.handler('before-resync-target').code).toBe(1);
   node.run('monitor');
   expect([node.handler('before-resync-target').code, node.handler('before-resync-target').code]).toEqual([0, 1]);

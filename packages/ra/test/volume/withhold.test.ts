@@ -47,6 +47,11 @@ test('an operator can promote it, also after a restart', () => {
   expect([node.run('start').code, node.score, node.run('promote').code]).toEqual([0, '100', 0]);
 });
 
+test('it still needs the verdict of a monitor for a resynchronization', () => {
+  const node = withheld().remove('run/resource-agents/volume-wiki/resync-allowed');
+  expect([node.handler('before-resync-target').code, node.read(note)]).toEqual([1, expect.stringContaining(ownId)]);
+});
+
 test('it is incomplete as soon as a resynchronization begins', () => {
   const node = withheld();
   expect(node.handler('before-resync-target').code).toBe(0);
