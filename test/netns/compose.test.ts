@@ -45,6 +45,9 @@ test(
     try {
       await sh(`cat >compose.yaml <<'END'\n${project}END`);
       expect([await act('monitor'), await act('start'), await act('monitor', 5000)]).toEqual(['7', '0', '0']);
+      // The health check finds a project's processes by these IDs.
+      const listed = await sh('sort /run/resource-agents/compose-default.active');
+      expect(listed).toBe(await sh('podman ps --quiet --no-trunc | sort'));
       await sh('podman stop shop_web_1');
       expect(await act('monitor', 5000)).toBe('1 service web is not running');
       expect([await act('stop'), await act('start')]).toEqual(['0', '0']);

@@ -71,19 +71,23 @@ describe('a failing health check', skipIf(tooSlow, notHere, needs('python3').unm
     expect(await pid()).toBe(before);
   }, 240_000);
 
-  test('of a clone on all nodes restarts only one instance', async () => {
-    const clone = 'clone web app meta hot-standby=true allow-duplicates=true';
-    await using cluster = await openCluster(application('5s').replace(/^location.*$/mu, clone), pair);
-    const { lab } = cluster;
-    const status = async (): Promise<string> => (await lab.trySystole('n1', ['status', 'full'])).stdout;
-    const pid = (): Promise<string> => lab.machine('n2').run('cat', '/run/flaky.pid');
-    await lab.settled(pair.nodes);
-    const before = await pid();
-    await lab.file('unhealthy', '');
-    await expect.poll(status, patiently).toContain('unhealthy on n1');
-    await expect.poll(status, patiently).toContain('it fails on every node, so this instance is left running');
-    expect(await pid()).toBe(before);
-  }, 240_000);
+  test.for(['hot-standby=true allow-duplicates=true', 'interleave=true'])(
+    'of a clone with %s on all nodes restarts only one instance',
+    { timeout: 240_000 },
+    async (meta) => {
+      const clone = `clone web app meta ${meta}`;
+      await using cluster = await openCluster(application('5s').replace(/^location.*$/mu, clone), pair);
+      const { lab } = cluster;
+      const status = async (): Promise<string> => (await lab.trySystole('n1', ['status', 'full'])).stdout;
+      const pid = (): Promise<string> => lab.machine('n2').run('cat', '/run/flaky.pid');
+      await lab.settled(pair.nodes);
+      const before = await pid();
+      await lab.file('unhealthy', '');
+      await expect.poll(status, patiently).toContain('unhealthy on n1');
+      await expect.poll(status, patiently).toContain('it fails on every node, so this instance is left running');
+      expect(await pid()).toBe(before);
+    },
+  );
 
   test('that is tolerated for more than 30 s sends one outage alert, and another when it passes again', async () => {
     await using cluster = await openCluster(application('15s', 'health-check-tolerance=1h'), pair);

@@ -421,6 +421,8 @@ export interface LrmOptions {
   readonly refusalOf?: (operation: string, resource: string) => string | undefined;
   /** Whether the resource has `self-healing` in the current configuration. Absent on a remote node. */
   readonly isSelfHealing?: (resource: string) => boolean;
+  /** Whether the resource is one of a clone's identical instances. Absent on a remote node. */
+  readonly hasIdenticalInstances?: (resource: string) => boolean;
   /** Whether the clone's other instances fail their health check too, so that this one is left running. Absent on a remote node. */
   readonly isFailureShared?: (instance: FailingInstance) => boolean;
   /** The wall clock, for the history. */

@@ -570,6 +570,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
       isConfirmed: isConfirming === true || failedBefore !== undefined || check === 'confirmed',
       isSelfHealing: heals,
       isBusy: check === 'busy',
+      hasIdenticalInstances: options.hasIdenticalInstances?.(state.name) === true,
       isShared: () =>
         options.isFailureShared?.({
           resource: state.name,

@@ -27,11 +27,13 @@ export interface FailingCheck {
   readonly isSelfHealing: boolean;
   /** The check timed out while the service was working. */
   readonly isBusy: boolean;
+  /** See `LrmOptions.hasIdenticalInstances`. */
+  readonly hasIdenticalInstances: boolean;
   /** See `LrmOptions.isFailureShared`. */
   readonly isShared: () => boolean;
   /** The value of `health-check-tolerance`. */
   readonly fixedMs: number | undefined;
-  /** For a hot standby instance: the least tolerance without `fixedMs`, unless a round of checks takes longer. */
+  /** For a hot standby instance: the least tolerance without `fixedMs`. */
   readonly minMs?: number | undefined;
   readonly usualStartMs: number | undefined;
   /** What is left of the timeout of a start whose wait for the check was interrupted. */
@@ -57,7 +59,8 @@ export function judgeFailingCheck(check: FailingCheck): Verdict {
   const ownMs =
     fixedMs ??
     Math.max(
-      check.minMs === undefined ? 0 : Math.max(check.minMs, intervalMs + roundMarginMs),
+      check.minMs ?? 0,
+      check.hasIdenticalInstances ? intervalMs + roundMarginMs : 0,
       isSelfHealing ? Math.min(usualStartMs, toleranceMaxMs) : 0,
       isBusy ? busyMaxMs : 0,
     );

@@ -99,8 +99,9 @@ describe('a check that fails on a running service', () => {
   const healing = { ...meta, self_healing: 'true' };
 
   /** The service needs `startMs` to start. Its check then fails at every run, until a failure is reported. */
-  function untilFailure(startMs: number, more: Execute['meta'], code: number = checkExitCode.failed) {
+  function untilFailure(startMs: number, more: Execute['meta'], code: number = checkExitCode.failed, isClone = false) {
     const host = new VirtualHost();
+    host.isClone = isClone;
     host.give(execute('start', { meta: more }));
     host.finish('web', 0);
     host.finish('web', 0, { durationMs: startMs });
@@ -146,8 +147,8 @@ describe('a check that fails on a running service', () => {
     expect(untilFailure(100, { ...others, [healthCheckMeta.toleranceMs]: '0' }, checkExitCode.busy).runs).toBe(1);
   });
 
-  test('of a hot standby instance is tolerated until every other node has run its check', () => {
-    expect(untilFailure(100, { ...healing, [healthCheckMeta.toleranceMinMs]: '1000' }).afterS).toBe(12);
+  test.for([healing, meta])('of a clone is tolerated until every other node has run its check', (others) => {
+    expect(untilFailure(100, others, checkExitCode.failed, true).afterS).toBe(12);
   });
 
   test('counts immediately without self-healing', () => {

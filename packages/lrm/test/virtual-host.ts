@@ -32,6 +32,7 @@ export class VirtualHost {
   agentVersion = '1';
   /** If set, starts are refused with this reason. */
   refusal: string | undefined;
+  isClone = false;
 
   constructor(installed: (path: string) => boolean = () => true, probesAtOnce = 4) {
     this.lrm = new LocalResourceManager({
@@ -42,6 +43,7 @@ export class VirtualHost {
       fileVersion: () => this.agentVersion,
       probesAtOnce,
       refusalOf: (operation) => (operation === 'start' ? this.refusal : undefined),
+      hasIdenticalInstances: () => this.isClone,
       wallClock: () => (1_700_000_000_000 + this.now) as Epoch,
     });
   }

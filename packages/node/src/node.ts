@@ -70,7 +70,7 @@ import { QuorumGracePeriod } from './routing/quorum-grace-period.ts';
 import { RequestRouter } from './routing/request-router.ts';
 import { StartedConfigurations } from './routing/started-configurations.ts';
 import { restored } from './storage/durable-cib.ts';
-import { isFailureShared } from './routing/shared-failure.ts';
+import { identicalClone, isFailureShared } from './routing/shared-failure.ts';
 
 const nothingSaved = { cib: emptyCib, records: [] } as const;
 
@@ -194,6 +194,7 @@ export class ClusterNode {
       refusalOf: (operation, resource) =>
         this.#crm.refusalOf(operation, resource) ?? this.#addresses.refusalOf(operation, resource),
       isSelfHealing: (resource) => selfHealingGroup(this.cib.configuration, resource) !== undefined,
+      hasIdenticalInstances: (resource) => identicalClone(this.cib, resource) !== undefined,
       isFailureShared: (instance) => isFailureShared(this.cib, self, instance, wallClock()),
       wallClock,
     });

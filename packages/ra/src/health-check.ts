@@ -22,6 +22,8 @@ export interface HealthCheck {
 /** How to recognize the processes of the checked service. */
 export interface ServiceProcesses extends Pick<HealthCheck, 'mark'> {
   readonly unit?: string;
+  /** A file in which the agent lists the IDs of the service's containers. */
+  readonly containerList?: string;
 }
 
 /** The checker's exit codes for a failed check. Node.js and the shell use others for their own errors. */
@@ -51,6 +53,9 @@ export interface HealthCheckJob extends HealthCheck, ServiceProcesses {
 export const reloadMarkerOf = (resource: string, { agentState = '/run/resource-agents' }: AgentPlaces): string =>
   `${agentState}/reloading-${resource.replace(/:\d+$/, '')}`;
 
+const containerListOf = (resource: string, { agentState = '/run/resource-agents' }: AgentPlaces): string =>
+  `${agentState}/compose-${resource}.active`;
+
 /** Agents take a monitor without an interval for a probe. */
 const monitorIntervalMs = 1000;
 
@@ -63,9 +68,11 @@ export function healthCheckCommand(
   const intervalMs = context.intervalMs || monitorIntervalMs;
   const { argv, environment } = agentCommand({ ...context, operation: 'monitor', intervalMs }, located, places);
   const { environmentOf: source } = serviceEnvironment(context, located);
+  const { provider, type } = context.agent;
   const job: HealthCheckJob = {
     ...check,
     ...(source !== undefined && 'unit' in source && { unit: source.unit }),
+    ...(provider === 'systole' && type === 'compose' && { containerList: containerListOf(context.resource, places) }),
     remainingMs: context.timeoutMs,
     monitor: argv,
     ...(located.kind !== 'ocf' && { reloadMarker: reloadMarkerOf(context.resource, places) }),

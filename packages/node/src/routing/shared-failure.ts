@@ -64,16 +64,21 @@ function followersOf({ configuration: { constraints, resources } }: Cib, clone: 
   return allPrimitives(followers).map(({ id }) => id);
 }
 
+/** The resource's clone, unless its instances differ, so that the check of one says nothing about another. */
+export function identicalClone({ configuration }: Cib, resource: string): Clone | undefined {
+  const id = resourceIdOf(resource);
+  const clone = configuration.resources.find(
+    (one): one is Clone => one.kind === 'clone' && allPrimitives([one]).some((member) => member.id === id),
+  );
+  const meta = unconditionalValues(clone?.meta ?? []);
+  return metaAttribute(meta, 'promotable') || metaAttribute(meta, 'globally-unique') ? undefined : clone;
+}
+
 /** Whether the instance on `self` is left running although its tolerance has passed. `now` is the wall clock. */
 export function isFailureShared(cib: Cib, self: string, own: FailingInstance, now: number): boolean {
   const id = resourceIdOf(own.resource);
-  const clone = cib.configuration.resources.find(
-    (one): one is Clone => one.kind === 'clone' && allPrimitives([one]).some((member) => member.id === id),
-  );
+  const clone = identicalClone(cib, id);
   if (clone === undefined) return false;
-  // The instances of these clones are not alike, so one says nothing about another.
-  const meta = unconditionalValues(clone.meta);
-  if (metaAttribute(meta, 'promotable') || metaAttribute(meta, 'globally-unique')) return false;
   const followers = followersOf(cib, clone);
   const instances = cib.status.nodes
     .filter(({ inCluster }) => inCluster === 'true')

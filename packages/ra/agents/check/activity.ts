@@ -32,10 +32,12 @@ export function isWorking(before: ActivitySample, after: ActivitySample): boolea
   return growth('cpuMs') > Math.max(tickMs, cpuShareMin * periodMs) || growth('bytes') > bytesPerMsMin * periodMs;
 }
 
-/** Empty if the process has exited, or if the kernel does not offer the file to this one. */
-function read(pid: number | 'self', name: string): string {
+const read = (pid: number | 'self', name: string): string => readIfPresent(`/proc/${pid}/${name}`);
+
+/** Empty if the file or its process is gone, or if the kernel does not offer the file to this process. */
+function readIfPresent(path: string): string {
   try {
-    return readFileSync(`/proc/${pid}/${name}`, 'latin1');
+    return readFileSync(path, 'latin1');
   } catch (error) {
     if (['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) return '';
     throw error;
@@ -54,11 +56,14 @@ function countersOf(pid: number): Counters {
   return { cpuMs: tickMs * sum(ticks), bytes: sum(bytes) };
 }
 
-export function sampleActivity({ unit, mark }: ServiceProcesses): ActivitySample {
+export function sampleActivity({ unit, mark, containerList }: ServiceProcesses): ActivitySample {
   // This process has the daemon's timer slack, from which a mark is an offset.
   const markedSlack = mark === undefined ? undefined : Number(read('self', 'timerslack_ns')) + mark;
+  const containers = containerList === undefined ? [] : (readIfPresent(containerList).match(/[0-9a-f]{64}/gu) ?? []);
+  // Docker and Podman name a container's cgroup after its ID.
+  const isOwn = (cgroup: string): boolean => cgroup === unit || containers.some((id) => cgroup.includes(id));
   const belongs = (pid: number): boolean =>
-    (unit !== undefined && read(pid, 'cgroup').split(/[/\n]/u).includes(unit)) ||
+    read(pid, 'cgroup').split(/[/\n]/u).some(isOwn) ||
     (markedSlack !== undefined && Number(read(pid, 'timerslack_ns')) === markedSlack);
   const pids = readdirSync('/proc').map(Number).filter(Number.isInteger).filter(belongs);
   return { atMs: performance.now(), processes: new Map(pids.map((pid) => [pid, countersOf(pid)])) };
