@@ -59,7 +59,8 @@ async function takesEffect(context: Context, volume: Volume, settings: readonly 
     if (copies.some(({ replication }) => replication?.lagBytes !== undefined))
       deadline = performance.now() + reconnectTimeoutMs;
   }
-  return false;
+  // After reconnecting, the nodes compare their recent writes, which can take longer. Undoing the change would only repeat that.
+  return settings.every((await readCopies(context, volume)).isInEffect);
 }
 
 /** Giving up a protection is never refused, because that is how a service continues without its second copy. */
