@@ -196,7 +196,7 @@ test('a restart counts the votes although an unclean node keeps the cluster from
   expect(text).toContain('cluster restart: without n1, the cluster would lose quorum');
 });
 
-test.for(['stop', 'fence'] as const)('%s warns that the other nodes will lose quorum', (kind) => {
+test.for(['stop', 'fence'] as const)('%s reports that the other nodes would lose quorum', (kind) => {
   const text = transcriptOf({}, [2, { kind: 'leave', node: 3, forMs }], [7, procedure(kind, 1)]);
   expect(text).toContain('would lose quorum, because n3 is offline. The other nodes would stop all managed resources');
 });
@@ -229,21 +229,24 @@ describe.for(['disk', 'http'] as const)('the lease of a witness: %s', (witness) 
   test('after its holder has failed and returned, the analysis and the commands do not count the vote', () => {
     const text = transcriptOf(settings, alone, holderFails, [15, procedure('restart', 2)], [16, procedure('stop', 2)]);
     expect(text).toMatch(/cluster restart: .*n1 would have no quorum without the vote of the .*wait up to 20 s/);
-    expect(text).toContain('warning: without n2, the cluster would lose quorum');
+    expect(text).toMatch(/cluster stop: without n2, the cluster would lose quorum.*--force/);
   });
 
-  test.for(['stop', 'fence'] as const)('after a restore, %s warns that the witness cannot vote', (kind) => {
+  test.for([
+    ['stop', 'cluster stop'],
+    ['fence', 'warning'],
+  ] as const)('after a restore, %s reports that the witness cannot vote', ([kind, prefix]) => {
     const restore = operator({ type: 'restore', old: [], oldAfterMs: 0 });
     const text = transcriptOf(settings, alone, [6, restore], [10.5, procedure(kind, 2)]);
-    expect(text).toContain('warning: without n2, the cluster would lose quorum');
+    expect(text).toContain(`${prefix}: without n2, the cluster would lose quorum`);
   });
 
   test('they count it again once the lease has expired', () => {
     const text = transcriptOf(settings, alone, holderFails, [33, procedure('stop', 2)]);
-    expect(text).not.toContain('warning: without n2');
+    expect(text).not.toContain(': without n2');
   });
 
   test('they count it if its holder is a member, and releases it', () => {
-    expect(transcriptOf(settings, alone, [13, procedure('stop', 1)])).not.toContain('warning: without n1');
+    expect(transcriptOf(settings, alone, [13, procedure('stop', 1)])).not.toContain(': without n1');
   });
 });
