@@ -5,7 +5,15 @@ import { withRecipe } from '../src/recipes/explicit-settings.ts';
 import { fill, type Parameter, readParameters, type Recipe } from '../src/recipes/recipe.ts';
 import { recipes } from '../src/recipes/recipes.ts';
 
-const samples = { id: 'one', address: '10.0.0.9', number: '77', duration: '77s', path: '/one', pathWithSpaces: '/one' };
+const samples = {
+  id: 'one',
+  boolean: 'false',
+  address: '10.0.0.9',
+  number: '77',
+  duration: '77s',
+  path: '/one',
+  pathWithSpaces: '/one',
+};
 const sample = ({ name, kind = 'name' }: Parameter): string =>
   `${name}=${(samples as Readonly<Record<string, string>>)[kind] ?? 'one'}`;
 

@@ -27,7 +27,7 @@ import { cluster, edited, factsOf, fence, predict, present, volume } from './res
 const pair = (server: string, address: string, hasMarks = true): readonly string[] => {
   const marks = (role: string): string => (hasMarks ? ` systole-service=database systole-role=${role}` : '');
   return [
-    `primitive ${server} ocf:systole:pgsql params node_list="n1 n2" op monitor interval=3s op monitor interval=2s role=Promoted`,
+    `primitive ${server} ocf:systole:pgsql params node_list="n1 n2" require_tls=true op monitor interval=3s op monitor interval=2s role=Promoted`,
     `clone database ${server} meta promotable=true clone-max=2${marks('main')}`,
     `primitive ${address} ocf:systole:vip params ip=10.0.0.102 meta allow-duplicates=false${marks('address')}`,
     `colocation ${address}-with-primary inf: ${address} database:Promoted`,

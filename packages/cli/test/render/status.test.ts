@@ -42,13 +42,17 @@ describe('the status', () => {
   );
 
   test.for([
-    [{ state: 'degraded' }, 'Degraded: shop.'],
-    [{ state: 'healthy', clients: { state: 'unverified', reason: 'denied' } }, 'Denying requests: shop.'],
-    [{ state: 'unknown', isUnmonitored: true }, 'Not monitored: shop.'],
-  ] as const)('is OK, but not healthy, beside a service that has no finding: %j', ([state, verdict]) => {
+    [{ state: 'degraded' }, 'Degraded: shop.', /^OK: 2 of 2/],
+    [
+      { state: 'healthy', clients: { state: 'unverified', reason: 'denied' } },
+      'Denying requests: shop.',
+      /^OK: 2 of 2/,
+    ],
+    [{ state: 'unknown', isUnmonitored: true }, 'Not monitored: shop.', /^WARNING: shop is not monitored/],
+  ] as const)('is not healthy beside a service that has no finding: %j', ([state, verdict, line]) => {
     const status = report({ services: [{ ...shop, ...state }] });
     expect(renderStatus(status, view)).toContain(verdict);
-    expect(simpleStatus(status, now)).toMatch(/^OK: 2 of 2/);
+    expect(simpleStatus(status, now)).toMatch(line);
   });
 
   test.for(['Stopped', 'Starting'])('is not healthy while the replica of a returning node is %s', (role) => {

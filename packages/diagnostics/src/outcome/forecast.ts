@@ -12,7 +12,7 @@ export function forecastOf(before: Cib, after: Cib, present: Present): Forecast 
   const servicesOf = (cib: Cib) => servicesIn(readClusterState(policyInput(cib, 'recorded'), present));
   const now = servicesOf(withQuorum(before, true));
   if (!now.values().some(({ state }) => state === 'up')) return { touched: [], stops: [] };
-  const touched = plannedChanges(withQuorum(after, true), present).flatMap(({ rsc }) => (rsc ? resourceIdOf(rsc) : []));
+  const touched = touchedBy(before, after, present);
   if (touched.length === 0) return { touched, stops: [] };
   const predicted = servicesOf(settled(atRest(after), present));
   // Many agents name a successor only once the primary has gone, so a missing primary cannot be predicted.
@@ -30,6 +30,14 @@ export function forecastOf(before: Cib, after: Cib, present: Present): Forecast 
     stops: [...new Set([...stops, ...strict.flatMap(({ servers }) => servers)])],
     reasons: strict.map(({ reason }) => reason),
   };
+}
+
+/** What the cluster was about to do anyway, such as retrying a failed service, is not part of the change. */
+function touchedBy(before: Cib, after: Cib, present: Present): readonly string[] {
+  const planned = plannedChanges(withQuorum(after, true), present);
+  const keyOf = ({ change, rsc }: (typeof planned)[number]): string => `${change} ${rsc}`;
+  const anyway = new Set(planned.length === 0 ? [] : plannedChanges(withQuorum(before, true), present).map(keyOf));
+  return planned.flatMap((one) => (one.rsc === undefined || anyway.has(keyOf(one)) ? [] : resourceIdOf(one.rsc)));
 }
 
 /** A restart stops its resources only for a moment. */

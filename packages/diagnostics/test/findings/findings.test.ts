@@ -250,7 +250,7 @@ describe('the status', () => {
     const kept = node('n2', { state: 'offline', keptOutMs: 25_000 });
     expect(output({ nodes: [node('n1'), kept] })).toMatch(/n2 is running but is quarantined.*25s.*node readmit n2/);
     expect(output({ nodes: [node('n1'), node('n2', { state: 'offline', release: 'earlier' })] })).toMatch(
-      /n2 is running but cannot join: its older release.*install this release on n2/,
+      /n2 is running but cannot join: its release is too old.*install this release on n2/,
     );
     expect(output({ nodes: [node('n1'), node('n2', { claimedFrom: '10.0.0.4' })] })).toMatch(
       /another machine, 10.0.0.4, is using the node name n2 and cannot join/,

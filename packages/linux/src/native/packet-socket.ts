@@ -48,17 +48,17 @@ function linkAddress(interfaceIndex: number, protocol: number, hardware: Uint8Ar
   return bytes;
 }
 
-/** Returns the packet socket interface, or the reason why it is unavailable. */
 export const packetSockets = (): Promise<PacketSockets> => callC(declareSockets);
 
-/** @throws Error if packet sockets cannot be opened. */
 function declareSockets(c: Library, koffi: Koffi): PacketSockets {
   const { socket, bind, setOption, sendTo, receive, must } = declareSocketCalls(c, koffi);
   const open = (): number => must(socket(packetFamily, datagramSocket, 0), 'cannot open a packet socket');
 
-  const sender = open();
+  // Without CAP_NET_RAW, as in the sandbox, only the use of a socket is an error.
+  let sender = socket(packetFamily, datagramSocket, 0);
   return {
     send: (packet, to) => {
+      if (sender < 0) sender = open();
       const address = linkAddress(to.interface, to.protocol, to.hardware);
       must(sendTo(sender, packet, packet.length, 0, address, address.length), 'cannot send a packet');
     },

@@ -142,8 +142,8 @@ export class PuppetTheatre {
     writePrefix(bytes, headerBytes, {
       incarnation: puppet.incarnation,
       sessionNumber: puppet.sessionNumber,
-      protocolMin: 1,
-      protocolMax: 1,
+      protocolMin: protocolRange.min,
+      protocolMax: protocolRange.max,
       generation: 1,
       flags: 0,
     });
@@ -241,7 +241,7 @@ export class PuppetTheatre {
       attempt: proposal.attempt,
       members: proposal.members,
       groups,
-      protocol: 1,
+      protocol: protocolRange.max,
       memories,
       left: [],
     };

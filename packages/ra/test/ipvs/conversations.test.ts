@@ -269,7 +269,9 @@ describe('a check that runs on the director', () => {
     const script = join(work, 'probe');
     const seen = join(work, 'seen');
     writeFileSync(script, `#!/bin/sh\necho "$*|$SYSTOLE_SERVER|$SYSTOLE_SERVICE" >${seen}\nexit 9\n`, { mode: 0o755 });
-    expect(await perform(check(`script run="${script} deep"`), '10.0.0.11:80', '-t 10.0.0.100:80')).toMatchObject({
+    expect(
+      await perform(check(`script run="${script} deep" weighted=yes`), '10.0.0.11:80', '-t 10.0.0.100:80'),
+    ).toMatchObject({
       weight: 7,
     });
     expect(readFileSync(seen, 'utf8')).toBe('deep 10.0.0.11 80|10.0.0.11:80|-t 10.0.0.100:80\n');

@@ -139,7 +139,8 @@ describe('the generated configuration', () => {
     'a --unit php --command run --unit nginx --ip 10.0.0.100 --ip fd00::9 --check http://localhost/',
     'a --unit php --unit nginx --ip 10.0.0.100 --ip fd00::9 --check http://localhost/ --stateless',
   ])('is valid for %s', (line) => {
-    const configuration = configured(`node 1: n1\nnode 2: n2\n${definitionOf(service(line), [node('n1')])}`);
+    const text = definitionOf(service(line), [node('n1')]).replace('A=******', 'A=1');
+    const configuration = configured(`node 1: n1\nnode 2: n2\n${text}`);
     expect(lint(configuration, 0, { hasDevice: true }).filter(({ text }) => !/fenc/.test(text))).toEqual([]);
     expect(isDefinedAs(configuration, service(line), surveyed(service(line)))).toBe(true);
     const classes = new Set(configuration.resources.map(({ id }) => recoveryClass(configuration, id)));

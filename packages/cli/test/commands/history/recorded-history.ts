@@ -65,6 +65,7 @@ const recorded = (number: number): readonly EventRow[] => {
   return [
     event(at, 'transition.started', `transition ${number}: 1 actions; cause: ${cause}`, {
       transition: id,
+      transitionNumber: number,
       actions: 1,
       cause,
     }),
