@@ -96,9 +96,9 @@ export class CarelessOperator {
     return this.#roster.terminal(others[index]);
   }
 
-  *#procedure(terminal: Terminal, command: ProcedureCommand, isForced = false): Procedure<boolean> {
+  *#procedure(terminal: Terminal, command: ProcedureCommand): Procedure<boolean> {
     const { daemons, events, machines, plan, see } = this.#parts;
-    const { kind, node, killedAfter, returnsAfterMs = Infinity } = command;
+    const { kind, node, killedAfter, returnsAfterMs = Infinity, isForced = false } = command;
     const name = machineName(node);
     const progress = (): void => {
       see({ type: 'roster', machine: node, step: kind === 'add' ? 'adding' : 'retiring' });
@@ -290,7 +290,7 @@ export class CarelessOperator {
     const { members } = this.#roster;
     const run = (kind: ProcedureCommand['kind'], node: number) => ({
       text: `cluster ${kind} ${machineName(node)}`,
-      steps: this.#procedure(terminal, { type: 'procedure', kind, node }, true),
+      steps: this.#procedure(terminal, { type: 'procedure', kind, node, isForced: true }),
     });
     const change = (settings: NetworkChange) => ({
       text: JSON.stringify(settings),

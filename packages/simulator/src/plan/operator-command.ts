@@ -131,6 +131,8 @@ export interface ProcedureCommand {
   readonly killedAfter?: number;
   /** A drained daemon is started again this long after its exit. Default: when the faults end. */
   readonly returnsAfterMs?: number;
+  /** With `--force`. */
+  readonly isForced?: boolean;
 }
 
 export const isCarelessCommand = (command: OperatorCommand): command is CarelessCommand =>

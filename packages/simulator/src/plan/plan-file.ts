@@ -80,6 +80,7 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
     node,
     killedAfter: Type.Optional(whole),
     returnsAfterMs: Type.Optional(ms),
+    isForced: Type.Optional(Type.Boolean()),
   }),
   renameCluster: Type.Object({}),
   heartbeat: Type.Object({ heartbeatMs: ms }),
