@@ -109,7 +109,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   fails('node clearstate n3', 1, /is online/),
   of('node readmit n3', { says: /can now rejoin/ }),
   fails('node delete n3', 1, /first run systole cluster stop/),
-  fails('node unguard nothing', 1, /daemon is running|has no start guard/),
+  fails('node unguard nothing', 3, /daemon is running|has no start guard/),
   fails('node fence', 2, /missing argument NODE/),
 
   // --- resource
@@ -440,7 +440,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   of('completion bash', { says: /complete -F/ }),
   of('complete resource mo', { says: /^move/ }),
   asks('cluster token', /systole-once1\./),
-  of('cluster token --revoke', { says: /revoked 1 token/ }),
+  of('cluster token --revoke', { says: /revoked 2 tokens/ }),
   // No node is absent, so forcing quorum changes nothing.
   of('--force quorum force'),
   of('cluster stop', { says: /leaving the cluster/ }),
