@@ -75,7 +75,7 @@ export class Job {
     cluster.lab.log.length = 0;
     report.log(`ROUND ${report.round}: ${plan.type}, DC ${dc}, fencing-grace ${plan.graceMs} ms`);
     if (plan.graceMs !== this.#graceMs)
-      await cluster.lab.systole(node, '--force', 'configure', 'property', `fencing-grace=${plan.graceMs / 1000}s`);
+      await cluster.lab.systole(node, '--force', 'configure', 'property', `fencing-grace=${plan.graceMs}ms`);
     this.#graceMs = plan.graceMs;
 
     const faults = new Round(soak, plan, dc).run();
