@@ -66,3 +66,44 @@ test('the status names the node on which a service has left its data', async () 
   await cluster.shell('status');
   expect(cluster.output.out).toContain('wiki is running on n2 without the local data that it has left on n1');
 });
+
+test.for([
+  ['resource meta wiki set data-node n1', undefined],
+  ['apply -', `${definition} meta data-node=n1`],
+  ['configure load update -', `${definition} meta data-node=n1`],
+] as const)('"%s" cannot name another node, even with --force', async ([line, input]) => {
+  const cluster = await withDataOnN2();
+  expect(await cluster.shell(`--force ${line}`, input)).toMatch(/its data on n2, .*service abandon-data wiki n1/su);
+  expect(cluster.actions).toEqual(['start server on n2']);
+});
+
+test('going back to an earlier configuration keeps the service with its current data', async () => {
+  const cluster = await withDataOnN2();
+  const { epoch } = cluster.nodes.node('n1').cib.version;
+  expect(await cluster.shell('--force --wait service abandon-data wiki n3')).toBeUndefined();
+  expect(await cluster.shell('resource meta wiki set note later')).toBeUndefined();
+  expect(await cluster.shell(`--wait history restore ${epoch}`)).toBeUndefined();
+  expect(cluster.configuration).not.toContain('later');
+  expect([...cluster.running]).toEqual(['server on n3']);
+});
+
+test('saved definitions create the service where its data is', async () => {
+  const cluster = await withDataOnN2();
+  await cluster.shell('configure save --definitions -');
+  const rebuilt = new OperatedCluster();
+  expect(await rebuilt.shell('--wait apply -', cluster.output.out)).toBeUndefined();
+  expect([...rebuilt.running]).toEqual(['server on n2']);
+});
+
+test('a new service with local data must name its node', async () => {
+  const cluster = new OperatedCluster();
+  expect(await cluster.shell('apply -', `${definition} meta data-storage=local`)).toContain('meta data-node=NODE');
+});
+
+test('a file that renames the service must keep its node', async () => {
+  const cluster = new OperatedCluster();
+  const file = (id: string, meta = '') => `property fencing-enabled=false\nprimitive ${id} systemd:notes ${meta}`;
+  expect(await cluster.shell('apply -', file('memo', 'meta data-node=n2 target-role=Stopped'))).toBeUndefined();
+  expect(await cluster.shell('apply -', file('wiki'))).toContain('wiki has its data on n2');
+  expect(await cluster.shell('apply -', file('wiki', 'meta data-node=n2'))).toBeUndefined();
+});

@@ -1,32 +1,58 @@
-/** Guards the record of where a service's local data is. Without it, any node would start the service. */
-import { allPrimitives, type Configuration, dataNodesOf, resourcesWithin, unconditionalValues } from '@systole/cib';
+/** Guards the record of where a service's local data is. Only the `service` commands move it to another node. */
+import {
+  allPrimitives,
+  type Configuration,
+  dataNodesOf,
+  type Primitive,
+  type Resource,
+  resourcesWithin,
+  unconditionalValues,
+} from '@systole/cib';
 import { sh } from '@systole/kernel';
-import { suspicious, type Violation } from './lint/violation.ts';
+import { identityOf } from '@systole/language/edits/renamed-resources';
+import { error, suspicious, type Violation } from './lint/violation.ts';
 
-/** A change may name another node, or declare another kind of storage. It must not merely leave the record out. */
-export function droppedDataNodes(before: Configuration, after: Configuration): readonly Violation[] {
-  const old = dataNodesOf(before);
-  if (old.size === 0) return [];
-  const kept = dataNodesOf(after);
+const storagesOf = (top: Resource, { resourceDefaults }: Configuration): readonly string[] =>
+  [...resourcesWithin(top).map(({ meta }) => meta), resourceDefaults].flatMap(
+    (meta) => unconditionalValues(meta).get('data-storage') ?? [],
+  );
+
+export function dataNodeViolations(before: Configuration, after: Configuration): readonly Violation[] {
+  const [old, wanted] = [dataNodesOf(before), dataNodesOf(after)];
+  const existing = new Set(allPrimitives(before.resources).map(({ id }) => id));
+  const kept = new Set(allPrimitives(after.resources).map(({ id }) => id));
+  // A renamed resource still has the data of its predecessor.
+  const removed = allPrimitives(before.resources).filter(({ id }) => old.has(id) && !kept.has(id));
+  const homeOf = (one: Primitive): string | undefined =>
+    old.get(removed.find((gone) => (identityOf(gone) ?? gone.id) === identityOf(one))?.id ?? one.id)?.node;
   return after.resources.flatMap((top) => {
-    const primitives = allPrimitives([top]).map(({ id }) => id);
-    const [node] = primitives.flatMap((id) => old.get(id)?.node ?? []);
-    const isDeclared = [...resourcesWithin(top).map(({ meta }) => meta), after.resourceDefaults].some((meta) =>
-      ['none', 'shared', 'replicated'].includes(unconditionalValues(meta).get('data-storage') ?? ''),
-    );
     // Each instance of a clone has its own data.
-    if (
-      node === undefined ||
-      isDeclared ||
-      top.kind === 'clone' ||
-      top.kind === 'bundle' ||
-      primitives.some((id) => kept.has(id))
-    )
-      return [];
-    return suspicious(
-      top.id,
-      `${top.id} has its data on ${node}, and this change would let it start on another node without that data`,
-      `keep "meta data-node=${node}", or declare that it needs no local data: ${sh`systole service set ${top.id} --no-data`}`,
-    );
+    if (top.kind === 'clone' || top.kind === 'bundle') return [];
+    const ids = allPrimitives([top]).map(({ id }) => id);
+    const [home] = allPrimitives([top]).flatMap((one) => homeOf(one) ?? []);
+    const nodes = ids.flatMap((id) => wanted.get(id)?.node ?? []);
+    const other = nodes.find((node) => node !== home);
+    if (home !== undefined && other !== undefined)
+      return error(
+        top.id,
+        `${top.id} has its data on ${home}, and this change would run it on ${other} without that data`,
+        `keep "meta data-node=${home}", or give that data up: ${sh`systole service abandon-data ${top.id} ${other}`}`,
+      );
+    if (nodes.length > 0) return [];
+    const storages = storagesOf(top, after);
+    if (home !== undefined && !storages.some((one) => ['none', 'shared', 'replicated'].includes(one)))
+      return suspicious(
+        top.id,
+        `${top.id} has its data on ${home}, and this change would let it start on another node without that data`,
+        `keep "meta data-node=${home}", or declare that it needs no local data: ${sh`systole service set ${top.id} --no-data`}`,
+      );
+    const isNew = !ids.some((id) => existing.has(id));
+    return isNew && storages.includes('local')
+      ? suspicious(
+          top.id,
+          `${top.id} has data-storage=local, and could start on a node without its data`,
+          'name the node that has the data: meta data-node=NODE',
+        )
+      : [];
   });
 }

@@ -2,6 +2,8 @@
 import type { Configuration } from '../model/configuration.ts';
 import type { Resource } from '../model/resources.ts';
 import { metaAttribute, unconditionalValues } from '../options/read.ts';
+import { withAssignment } from '../options/write.ts';
+import { allPrimitives } from './primitives.ts';
 
 /**
  * Followed by the id of a primitive, the transient attribute of a node that has found its data. The value is the Unix time in
@@ -42,3 +44,22 @@ export const dataNodeOf = (configuration: Configuration, service: string): strin
   dataNodesOf(configuration)
     .values()
     .find((one) => one.service === service)?.node;
+
+/** Gives an earlier configuration the records of `live`, because going back to it does not bring the data back. */
+export function withLiveDataNodes(earlier: Configuration, live: Configuration): Configuration {
+  const [homes, given] = [dataNodesOf(live), dataNodesOf(earlier)];
+  const bound = <R extends Resource>(resource: R, value: string | undefined): R => ({
+    ...resource,
+    meta: withAssignment(resource.meta, { name: 'data-node', value }),
+  });
+  const resources = earlier.resources.map((top): Resource => {
+    const ids = allPrimitives([top]).map(({ id }) => id);
+    const [home] = ids.flatMap((id) => homes.get(id)?.node ?? []);
+    if (home === undefined || ids.some((id) => given.get(id)?.node === home)) return top;
+    if (top.kind === 'primitive') return bound(top, home);
+    return top.kind === 'group'
+      ? { ...bound(top, home), members: top.members.map((one) => bound(one, undefined)) }
+      : top;
+  });
+  return resources.every((top, index) => top === earlier.resources[index]) ? earlier : { ...earlier, resources };
+}

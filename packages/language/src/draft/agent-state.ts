@@ -17,6 +17,7 @@ import {
   type Origin,
   volumesOf,
   withCurrentUnreachableBans,
+  withLiveDataNodes,
   withoutTemporaryElements,
 } from '@systole/cib';
 import { drbdResourceOf, isDrbdFence } from '../model/drbd-fence.ts';
@@ -246,7 +247,7 @@ export function replacementOf(
   earlier: Configuration,
   overrides?: Overrides,
 ): { readonly configuration: Configuration; readonly ignored: readonly string[] } {
-  const wanted = withoutTemporaryElements(earlier, live);
+  const wanted = withLiveDataNodes(withoutTemporaryElements(earlier, live), live);
   const { items, ignored } = withAgentState(fromConfiguration(live), fromConfiguration(wanted), overrides);
   return { configuration: { ...toConfiguration(items, wanted), resources: wanted.resources }, ignored };
 }
@@ -260,7 +261,7 @@ export function rolledBack(live: Configuration, earlier: Configuration, origins:
   // The service commands write the record of a volume too.
   const hasVolumes = [live, earlier].some((one) => volumesOf(one).length > 0);
   if (writes.length === 0 && !hasVolumes)
-    return withCurrentUnreachableBans(withoutTemporaryElements(earlier, live), live);
+    return withCurrentUnreachableBans(withLiveDataNodes(withoutTemporaryElements(earlier, live), live), live);
   const isWritten = (name: string): boolean =>
     writes.some((origin) => origin.type !== 'attribute' || origin.name === name);
   const { configuration } = replacementOf(live, earlier, (_owner, name) => !isWritten(name));

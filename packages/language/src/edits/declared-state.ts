@@ -97,7 +97,7 @@ export function declaredState(live: Configuration, given: readonly Item[]): Decl
   return { configuration: satisfies(current, configuration) ? live : configuration, preserved, ignored };
 }
 
-/** The part of a configuration that a file should own: everything except what `declaredState` preserves. */
+/** The part of a configuration that a file should own: everything except what `declaredState` preserves, and `data-node`. */
 export function definitionsOf(items: readonly Item[]): readonly Item[] {
   return withoutAgentState(items).flatMap((item): readonly Item[] => {
     if (item.kind === 'constraint') return isTemporary(item.id) ? [] : [item];
@@ -110,7 +110,8 @@ export function definitionsOf(items: readonly Item[]): readonly Item[] {
     let bare: Item = item;
     for (const field of ['meta', 'attributes', 'utilization'] as const)
       for (const [name, value] of readValues(item, field))
-        if (isStateOf(item, field, name, value)) bare = withValue(bare, field, name, undefined);
+        // A service that is created from the file must start where its data is.
+        if (name !== 'data-node' && isStateOf(item, field, name, value)) bare = withValue(bare, field, name, undefined);
     const isEmpty = bare.kind === 'node' && [...bare.value.attributes, ...bare.value.utilization].every(isEmptySet);
     return isEmpty ? [] : [bare];
   });

@@ -101,7 +101,7 @@ function identities(cib: Cib, other: Cib): ReadonlyMap<string, string | undefine
  * Identifies the real service behind a primitive by its agent and parameters. An OCF agent without parameters
  * distinguishes its instances by name, so it has no identity.
  */
-function identityOf({ agent, parameters }: Primitive): string | undefined {
+export function identityOf({ agent, parameters }: Primitive): string | undefined {
   if (agent === undefined || agent.class === 'stonith') return undefined;
   const pairs = parameters.flatMap((set) => set.pairs.map(({ name = '', value = '' }) => `${name}=${value}`));
   if (pairs.length === 0 && agent.class === 'ocf') return undefined;

@@ -85,6 +85,9 @@ export function dataLeftBehind(before: LossFacts, after: LossFacts): readonly We
     const isExempt = data === undefined || data.storage === 'replicated' || data.storage === 'shared';
     return from === undefined || to === undefined || to === from || isExempt
       ? []
-      : { text: `${name} would run on ${to} without the data in ${listed(directories)} on ${from}`, fix };
+      : {
+          text: `${name} would run on ${to} without ${directories.length === 0 ? 'its data' : `the data in ${listed(directories)}`} on ${from}`,
+          fix,
+        };
   });
 }

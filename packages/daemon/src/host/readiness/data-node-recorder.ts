@@ -1,6 +1,6 @@
 /** Records in the configuration which services have their data on this node, so that the cluster still knows when the node is down. */
 import { diff } from '@systole/cib';
-import { isActive, keepsDataNodes } from '@systole/crm';
+import { clusterAuthor, isActive, keepsDataNodes } from '@systole/crm';
 import type { Logger } from '@systole/linux/system/log';
 import { dataNodeChanges, withDataNodes } from '@systole/services/definition/data-nodes';
 import type { ObservedData } from '@systole/services/state/service-data';
@@ -29,7 +29,7 @@ export async function recordDataNodes(
   const answer = await request({
     type: 'change',
     change: diff(cib, { ...cib, configuration: withDataNodes(cib.configuration, changes) }),
-    user: 'root',
+    user: clusterAuthor,
     command: `record where the data of ${changes.map(({ service }) => service).join(', ')} is`,
     override: 'force',
     ifEpoch: cib.version.epoch,
