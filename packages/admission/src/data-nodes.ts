@@ -26,8 +26,6 @@ export function dataNodeViolations(before: Configuration, after: Configuration):
   const homeOf = (one: Primitive): string | undefined =>
     old.get(removed.find((gone) => (identityOf(gone) ?? gone.id) === identityOf(one))?.id ?? one.id)?.node;
   return after.resources.flatMap((top) => {
-    // Each instance of a clone has its own data.
-    if (top.kind === 'clone' || top.kind === 'bundle') return [];
     const ids = allPrimitives([top]).map(({ id }) => id);
     const [home] = allPrimitives([top]).flatMap((one) => homeOf(one) ?? []);
     const nodes = ids.flatMap((id) => wanted.get(id)?.node ?? []);
@@ -46,7 +44,8 @@ export function dataNodeViolations(before: Configuration, after: Configuration):
         `${top.id} has its data on ${home}, and this change would let it start on another node without that data`,
         `keep "meta data-node=${home}", or declare that it needs no local data: ${sh`systole service set ${top.id} --no-data`}`,
       );
-    const isNew = !ids.some((id) => existing.has(id));
+    // Each instance of a new clone has its own data.
+    const isNew = top.kind !== 'clone' && top.kind !== 'bundle' && !ids.some((id) => existing.has(id));
     return isNew && storages.includes('local')
       ? suspicious(
           top.id,

@@ -61,10 +61,10 @@ test('a stopped service is bound to the only node that has reported data, if no 
 test.for([
   [site(), true],
   [cluster(['primitive server systemd:wiki', 'group renamed server']), true],
-  [site('data-node=n2'), false],
+  [site('data-node=n2'), true],
   [site('data-storage=shared'), false],
-  [cluster(['primitive server systemd:wiki', 'clone wiki server']), false],
-] as const)('a change must not merely leave the node out (%#)', ([{ configuration }, isRefused]) => {
+  [cluster(['primitive server systemd:wiki', 'clone wiki server']), true],
+] as const)('a change must keep the node, or declare other storage (%#)', ([{ configuration }, isRefused]) => {
   const before = site('data-node=n1');
   const { errors } = admitChange(before, { ...before, configuration }, { now: 0 });
   expect(errors.some(({ text }) => text.includes('has its data on n1'))).toBe(isRefused);
