@@ -57,3 +57,14 @@ test('a primary that is running delays nothing', () => {
   expect(startBlockers(cluster.decide().clusterState, 'shop')).toEqual([]);
   expect(next(cluster.configure('location away shop -inf: n3')).changes.join()).toContain('start shop');
 });
+
+test('an interleaved service waits for the primary, and also starts beside a standby', () => {
+  const cluster = running(`${database}
+primitive app ocf:test:app
+clone web app meta interleave=true
+order web-after-db Mandatory: ip web symmetrical=false
+property stop-all-resources=true`).configure('property stop-all-resources=false');
+  const { changes, isBefore } = next(cluster);
+  const starts = changes.filter((change) => change.startsWith('start app'));
+  expect(starts.map((start) => isBefore('promote pg:0 n1', start))).toEqual([true, true, true]);
+});

@@ -9,7 +9,7 @@ import type { OrderRelation } from './relations.ts';
 
 function impliedOrder(order: OrderRelation, clone: Instance | undefined): readonly OrderRelation[] {
   if (clone?.kind !== 'clone') return [];
-  if (clone.isPromotable) return [{ ...order, first: [clone], firstAction: 'promote' }];
+  if (clone.isPromotable) return [{ ...order, first: [clone], firstAction: 'promote', isClusterWide: true }];
   // This order exists only while no instance is running, so that a slow start on another node does not delay a failover.
   const isDown = isHotStandby(clone) && !clone.activeNodes.some((node) => !node.isUnclean && isRunningOn(clone, node));
   return isDown ? [{ ...order, first: clone.children, quorum: 1 }] : [];

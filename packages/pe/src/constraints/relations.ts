@@ -51,6 +51,8 @@ export interface OrderRelation {
    * after a single clone, `first` then lists its instances.
    */
   readonly quorum?: number;
+  /** `then` reaches `first` over the network, so `interleave` does not narrow the order to one node. */
+  readonly isClusterWide?: boolean;
 }
 
 /** `resource` may run, or have `role`, only while this site holds `ticket`. */

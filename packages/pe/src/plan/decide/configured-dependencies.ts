@@ -53,8 +53,8 @@ function fromOrder(situation: Situation, order: OrderRelation): readonly Depende
   // Existing clusters rely on the dependents of a cloned group starting and running below its `clone-min`.
   if (quorum !== undefined && first[0]?.kind === 'group' && first[0].parent !== undefined)
     return [{ ...whole, strength: order.kind === 'mandatory' ? 'precondition' : 'none', quorum: 1 }];
-  if (whole.strength === 'none' || quorum !== undefined || !(isInverse ? first : then).some(isInterleaved))
-    return [whole];
+  const mayInterleave = whole.strength !== 'none' && quorum === undefined && order.isClusterWide !== true;
+  if (!mayInterleave || !(isInverse ? first : then).some(isInterleaved)) return [whole];
   // Interleaving narrows what an instance requires to its own node. The clones are still ordered as a whole.
   const requirements = first.flatMap((one) =>
     then.flatMap((other) => {
