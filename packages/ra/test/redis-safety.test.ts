@@ -88,7 +88,7 @@ describe('the stop of a server that cannot save', () => {
     const { node, status, stderr } = await stop(files, stopping, fields);
     expect([status, node.read('db-saved@b')]).toEqual([1, 'no']);
     expect(stderr).toContain('ocf-exit-reason:refused to stop: no other server has this data');
-    expect(node.act('monitor').status).toBe(0);
+    expect(node.act('monitor').status).toBe('aof_last_write_status' in fields ? 190 : 0);
   });
 
   test.for([
@@ -124,4 +124,40 @@ test.for([
   for (const _ of [1, 2]) node.act('monitor', {}, { appendonly: 'true' });
   expect(node.read('commands')?.match(/^CONFIG.*/mu)?.[0]).toBe(command);
   expect(node.read('redis.conf')?.match(/^appendonly yes$/gmu)?.length).toBe(isConfigured ? 1 : undefined);
+});
+
+describe('after a failed write to the append-only file', () => {
+  const aof = (fields: object = {}) =>
+    info({ ...replica, aof_enabled: 1, aof_last_write_status: 'ok', aof_last_bgrewrite_status: 'ok', ...fields });
+  const files = {
+    '127.0.0.1.INFO': aof({ aof_last_write_status: 'err' }),
+    '127.0.0.1.BGREWRITEAOF': 'echo Background append only file rewriting started',
+    '127.0.0.1.SHUTDOWN': 'kill $SERVER',
+    'run/redis-db/synchronized': '',
+    ...members('b'),
+  };
+  const orders = (node: Node) => node.read('commands')?.match(/BGREWRITEAOF|SHUTDOWN/gu) ?? [];
+  const monitor = (node: Node, fields: object) => {
+    node.write('127.0.0.1.INFO', aof(fields));
+    return node.act('monitor').status;
+  };
+
+  test('the server is degraded until one rewrite has succeeded', async () => {
+    const node = await open(files);
+    expect([node.act('monitor').status, orders(node)]).toEqual([190, []]);
+    const states = [{}, { aof_rewrite_in_progress: 1 }, { aof_last_bgrewrite_status: 'err' }, {}];
+    expect(states.map((fields) => monitor(node, fields))).toEqual([190, 190, 190, 0]);
+    expect(orders(node)).toEqual(['BGREWRITEAOF']);
+  });
+
+  test.for([
+    [{}, 0, ['BGREWRITEAOF', 'SHUTDOWN']],
+    [{ aof_last_bgrewrite_status: 'err' }, 1, ['BGREWRITEAOF']],
+    [{ aof_last_write_status: 'err' }, 1, []],
+  ] as const)('the last copy stops only after a rewrite: %j', async ([fields, status, expected]) => {
+    const node = await open(files);
+    node.act('monitor');
+    node.write('127.0.0.1.INFO', aof(fields));
+    expect([node.act('stop').status, orders(node)]).toEqual([status, expected]);
+  });
 });

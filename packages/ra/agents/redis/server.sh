@@ -13,6 +13,8 @@ newline='
 '
 # A server that does not respond is busy if it has used this much CPU time meanwhile, in hundredths of a second.
 busy_ticks=10
+# A rewrite of the append-only file that has failed is repeated after this time, because each attempt may fill the disk again.
+rewrite_pause_ms=60000
 
 # Prints the settings that the agent needs from a configuration file and its includes, as NAME VALUE.
 settings_in() {
@@ -133,7 +135,7 @@ read_number() {
 # Reads INFO into variables. If it fails, `reply` is as `ask` has set it.
 read_info() {
 	role='' loading='' link='' upstream='' is_copying='' silent_s='' replid='' offset=0 replicas='' keys=0
-	has_aof='' is_aof_current=1 aof_size=0 cannot_save='' has_aof_error=''
+	has_aof='' is_aof_current=1 aof_size=0 cannot_save='' has_aof_error='' has_rewrite_error=''
 	ask INFO
 	while IFS=: read -r field value; do
 		# Every line ends with a carriage return.
@@ -155,11 +157,13 @@ read_info() {
 		aof_rewrite_in_progress | aof_rewrite_scheduled) [ "$value" = 0 ] || is_aof_current='' ;;
 		rdb_last_bgsave_status) [ "$value" = ok ] || cannot_save=1 ;;
 		aof_last_write_status) [ "$value" = ok ] || cannot_save=1 has_aof_error=1 ;;
+		aof_last_bgrewrite_status) [ "$value" = ok ] || has_rewrite_error=1 ;;
 		db*) ! { is_number "${field#db}" && read_number keys "$value"; } || keys=$((keys + number)) ;;
 		esac
 	done <<END
 $reply
 END
+	[ -z "$has_aof_error" ] || true >"$runtime/aof-damaged"
 	[ -n "$role" ]
 }
 
@@ -211,7 +215,22 @@ launch() {
 
 # Whether the append-only file has all the data.
 is_aof_complete() {
-	[ -n "$has_aof" ] && [ -n "$is_aof_current" ] && [ -z "$has_aof_error$loading" ]
+	[ -n "$has_aof" ] && [ -n "$is_aof_current" ] && [ -z "$has_aof_error$loading" ] && [ ! -e "$runtime/aof-damaged" ]
+}
+
+# repair_aof PAUSE_MS: when Redis resumes writing after an error, it can leave a hole in the append-only file, which then cannot be
+# loaded. This rewrites the file from memory, and fails until that is complete. The mark has the time at which the rewrite began.
+repair_aof() {
+	[ -e "$runtime/aof-damaged" ] || return 0
+	[ -n "$has_aof" ] || { rm -f "$runtime/aof-damaged"; return; }
+	[ -n "$is_aof_current" ] && [ -z "$has_aof_error$loading" ] || return 1
+	read_clock
+	if read -r rewritten_ms <"$runtime/aof-damaged"; then
+		[ -n "$has_rewrite_error" ] || { rm -f "$runtime/aof-damaged"; return; }
+		[ $((now_ms - rewritten_ms)) -ge "$1" ] || return 1
+	fi
+	query BGREWRITEAOF && case $reply in Background*) echo "$now_ms" >"$runtime/aof-damaged" ;; esac
+	return 1
 }
 
 # Writes the first append-only file, once the snapshot is loaded. The parameter `appendonly` changes the configuration file only
