@@ -105,3 +105,21 @@ test('a file may rearrange the tie of a resource to its storage, but not drop it
   expect(apply(base, app, disk, 'colocation with inf: app disk').constraints).toHaveLength(1);
   expect(apply(base, disk).resources).toHaveLength(1);
 });
+
+test("omitting a fence device's delay or targets, or a blocking policy, is no difference", () => {
+  const [device, service] = ['primitive power stonith:fence_dummy', 'primitive app ocf:heartbeat:Dummy'];
+  const base = clusterOf(
+    `${device} params pcmk_host_list=n1 pcmk_delay_base=15s`,
+    `${service} op stop timeout=30s on-fail=block meta multiple-active=block`,
+  );
+  expect(apply(base, device, service)).toBe(base);
+  expect(apply(base, device, `${service} op stop timeout=30s`)).toBe(base);
+  const changed = [`${device} params pcmk_host_map=n1:1 pcmk_delay_base=0`, `${service} op stop on-fail=fence`];
+  expect(printConfiguration(apply(base, ...changed))).not.toMatch(/pcmk_host_list|15s|on-fail=block/);
+});
+
+test('a file moves a fencing delay to another device', () => {
+  const devices = (delayed: string) =>
+    ['a', 'b'].map((id) => `primitive ${id} stonith:fence_dummy${id === delayed ? ' params pcmk_delay_base=15s' : ''}`);
+  expect(linesOf(apply(clusterOf(...devices('a')), ...devices('b')))).toEqual(linesOf(clusterOf(...devices('b'))));
+});

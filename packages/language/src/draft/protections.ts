@@ -27,8 +27,11 @@ import {
 } from '../model/items.ts';
 import { readValues, setsOf, withValue } from '../model/values.ts';
 
-/** The options that protect something. An omitted option is reset only from the value given here, which gives the protection up. */
-type Protective = Readonly<Record<string, { readonly except?: string }>>;
+/**
+ * The options that protect something. An omitted option is reset only from the value in `except`, which gives the protection up.
+ * If `only` one value protects, it is reset from all others.
+ */
+type Protective = Readonly<Record<string, { readonly except?: string; readonly only?: string }>>;
 
 const properties = {
   'fencing-enabled': { except: 'false' },
@@ -56,6 +59,7 @@ const metaAttributes = {
   'allow-duplicates': { except: 'true' },
   requires: { except: 'nothing' },
   provides: {},
+  'multiple-active': { only: 'block' },
   maintenance: { except: 'false' },
   'is-managed': { except: 'true' },
   ...Object.fromEntries(Object.keys(resourceMeta).flatMap((name) => (name.startsWith('data-') ? [[name, {}]] : []))),
@@ -67,6 +71,7 @@ function protects(table: OptionTable, protective: Protective, { name = '', value
   const option = findOption(table, name);
   const entry = option && protective[option.name];
   if (option === undefined || entry === undefined) return false;
+  if (entry.only !== undefined) return optionValue(option, value) === optionValue(option, entry.only);
   return entry.except === undefined || optionValue(option, value) !== optionValue(option, entry.except);
 }
 
@@ -103,6 +108,15 @@ export function withProtections(live: readonly Item[], wanted: readonly Item[]):
     }
   }
 
+  for (const before of live) {
+    for (const [name, value] of omittedFenceParameters(before, wanted)) {
+      const item = items.get(before.id);
+      if (item !== undefined) put(withValue(item, 'parameters', name, value), `${item.id}: ${name}=${value}`);
+    }
+    const blocking = withBlockingStop(before, items.get(before.id));
+    if (blocking !== undefined) put(blocking, `${blocking.id}: op stop on-fail=block`);
+  }
+
   const keepPairs = (kind: OptionsKind, keyword: string, table: OptionTable, isKept: (pair: Pair) => boolean): void => {
     const given = setsIn(wanted, kind).map(({ value }) => value);
     for (const before of setsIn(live, kind).filter(({ value }) => value.rule === undefined)) {
@@ -126,6 +140,38 @@ export function withProtections(live: readonly Item[], wanted: readonly Item[]):
   );
   keepPairs('resourceDefaults', 'rsc_defaults', resourceMeta, (pair) => protects(resourceMeta, metaAttributes, pair));
   return { items: [...items.values()], kept };
+}
+
+const fenceDelays = ['pcmk_delay_base', 'pcmk_delay_max'];
+const fenceTargets = ['pcmk_host_list', 'pcmk_host_map', 'pcmk_host_check'];
+
+const setsParameter = (item: Item, names: readonly string[]): boolean =>
+  setsOf(item, 'parameters').some(({ pairs }) => pairs.some(({ name = '' }) => names.includes(name)));
+
+/** A file that has any delay owns all of them: if a delay that it moves to another device were kept, both nodes would wait equally long. */
+function omittedFenceParameters(before: Item, wanted: readonly Item[]): readonly (readonly [string, string])[] {
+  const item = isFenceDevice(before) ? wanted.find((one) => one.id === before.id && isFenceDevice(one)) : undefined;
+  if (item === undefined) return [];
+  const names = [
+    ...(wanted.some((one) => setsParameter(one, fenceDelays)) ? [] : fenceDelays),
+    ...(setsParameter(item, fenceTargets) ? [] : fenceTargets),
+  ];
+  return [...readValues(before, 'parameters')].filter(([name]) => names.includes(name));
+}
+
+/** `on-fail=block` keeps a stop from killing the service. Undefined if `item` needs no change. */
+function withBlockingStop(before: Item, item: Item | undefined): Item | undefined {
+  if (before.kind !== 'primitive' || item?.kind !== 'primitive') return undefined;
+  const { operations } = item.value;
+  const [old, given] = [before.value.operations, operations].map(({ list }) =>
+    list.find(({ name }) => name === 'stop'),
+  );
+  if (old?.onFail !== 'block' || given?.onFail !== undefined || operations.idRef !== undefined) return undefined;
+  const list =
+    given === undefined
+      ? [...operations.list, old]
+      : operations.list.map((one) => (one === given ? { ...one, onFail: 'block' } : one));
+  return { ...item, value: { ...item.value, operations: { ...operations, list } } };
 }
 
 const enablesWatchdog = ({ name, value }: Pair): boolean =>
