@@ -101,6 +101,7 @@ describe('with a real systemd', skipIf(reason), () => {
       'a worker that exits with 0: monitor, stop, state': [0, '0 0', 'dead'],
       'a worker that exits with 75: monitor, stop, state': [0, '0 0', expect.stringMatching(/^(?:dead|failed)$/)],
       'a worker that exits with 1: monitor, stop, state': [7, '0 0', 'failed'],
+      'an expired RuntimeMaxSec: monitor, restarting, another unit restarting': [0, true, false],
       'a tight loop of exits: stop, probe': '0 0, 7 0',
       'a unit that logs a lot before it fails: output': expect.stringContaining('FATAL: no key') as string,
       'a unit on its way is waited for': { probe: '0 0', start: '0 0' },

@@ -77,6 +77,7 @@ export function isEnforced(run: Execute, startedWith: StartedWith | undefined): 
 const monitorFailures: ReadonlyMap<number | undefined, CheckFailure> = new Map([
   [checkExitCode.confirmed, 'confirmed'],
   [checkExitCode.busy, 'busy'],
+  [checkExitCode.restarting, 'restarting'],
 ]);
 
 export interface Checked {

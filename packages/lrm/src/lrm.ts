@@ -569,7 +569,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
       failingMs: elapsed(failingSince, now),
       isConfirmed: isConfirming === true || failedBefore !== undefined || check === 'confirmed',
       isSelfHealing: heals,
-      isBusy: check === 'busy',
+      occupation: check === 'busy' || check === 'restarting' ? check : undefined,
       hasIdenticalInstances: options.hasIdenticalInstances?.(state.name) === true,
       isShared: () =>
         options.isFailureShared?.({

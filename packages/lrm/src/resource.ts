@@ -61,8 +61,8 @@ export interface Current extends Queued {
   readonly check?: CheckFailure;
 }
 
-/** `failed`, `confirmed` and `busy` apply to a monitor. `unhealthy` applies to a start that leaves the service running. */
-export type CheckFailure = 'failed' | 'confirmed' | 'busy' | 'unhealthy';
+/** `unhealthy` applies to a start that leaves the service running. The others apply to a monitor. */
+export type CheckFailure = 'failed' | 'confirmed' | 'busy' | 'restarting' | 'unhealthy';
 
 interface NoticedHint {
   readonly what: string;

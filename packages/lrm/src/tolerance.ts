@@ -1,8 +1,8 @@
 /**
  * The policy for a health check that fails on a running service: wait about as long as a restart would take. If the
  * failure ends sooner, the restart is avoided. If it does not, the outage is at most twice as long as it had to be.
- * A restart also ends the requests in progress, so it waits longer for a service that is busy, and is not made at all if
- * the check fails on every node.
+ * A restart also ends the requests in progress, so it waits longer for a service that is busy or already restarting, and is
+ * not made at all if the check fails on every node.
  */
 import { sharedFailureNote } from '@systole/ra/health-check-reasons';
 
@@ -11,7 +11,7 @@ const unknownStartMs = 10_000;
 /** A single very slow start, such as a crash recovery, must not delay the next recovery for long. */
 const toleranceMaxMs = 120_000;
 /** Proxies commonly give up on a request after this time. An endless loop looks like work, and is recovered then. */
-const busyMaxMs = 60_000;
+const occupiedMaxMs = 60_000;
 /** A shared cause reaches the other nodes within their interval, and this much for their checks to run. */
 const roundMarginMs = 2000;
 /** A failing check is repeated about ten times within the tolerance, but not more often than this. */
@@ -19,14 +19,16 @@ const pauseMinMs = 1000;
 /** A shared failure may last for hours. */
 const sharedPauseMs = 5000;
 
+/** Why a service that works may not respond. See `checkExitCode`. */
+type Occupation = 'busy' | 'restarting';
+
 export interface FailingCheck {
   /** The time since the first of the consecutive failed checks began. */
   readonly failingMs: number;
   /** More than one attempt has failed. */
   readonly isConfirmed: boolean;
   readonly isSelfHealing: boolean;
-  /** The check timed out while the service was working. */
-  readonly isBusy: boolean;
+  readonly occupation: Occupation | undefined;
   /** See `LrmOptions.hasIdenticalInstances`. */
   readonly hasIdenticalInstances: boolean;
   /** See `LrmOptions.isFailureShared`. */
@@ -42,7 +44,7 @@ export interface FailingCheck {
 }
 
 /** Why a failure is tolerated for longer than usual. */
-export type Excuse = 'busy' | 'shared';
+export type Excuse = Occupation | 'shared';
 
 export type Verdict =
   | { readonly type: 'fail' }
@@ -54,22 +56,27 @@ export type Verdict =
 export function judgeFailingCheck(check: FailingCheck): Verdict {
   const { failingMs, isConfirmed, isSelfHealing, fixedMs, usualStartMs = unknownStartMs, intervalMs } = check;
   const isAutomatic = fixedMs === undefined;
-  const isBusy = isAutomatic && check.isBusy;
-  if (isSelfHealing && isAutomatic && !isConfirmed && !isBusy) return { type: 'confirm' };
+  const excuse = isAutomatic ? check.occupation : undefined;
+  const isOccupied = excuse !== undefined;
+  if (isSelfHealing && isAutomatic && !isConfirmed && !isOccupied) return { type: 'confirm' };
   const ownMs =
     fixedMs ??
     Math.max(
       check.minMs ?? 0,
       check.hasIdenticalInstances ? intervalMs + roundMarginMs : 0,
       isSelfHealing ? Math.min(usualStartMs, toleranceMaxMs) : 0,
-      isBusy ? busyMaxMs : 0,
+      isOccupied ? occupiedMaxMs : 0,
     );
   const toleranceMs = Math.max(ownMs, failingMs + check.startLeftMs);
   if (failingMs >= toleranceMs)
     return isAutomatic && check.isShared()
       ? { type: 'tolerate', note: sharedFailureNote, pauseMs: Math.min(intervalMs, sharedPauseMs), excuse: 'shared' }
       : { type: 'fail' };
-  const pauseMs = Math.min(toleranceMs - failingMs, intervalMs, Math.max(pauseMinMs, isBusy ? 0 : toleranceMs / 10));
-  const note = `${isBusy ? 'the service is busy; ' : ''}tolerated for ${Math.ceil(toleranceMs / 1000)} s`;
-  return { type: 'tolerate', note, pauseMs: Math.ceil(pauseMs), ...(isBusy && { excuse: 'busy' }) };
+  const pauseMs = Math.min(
+    toleranceMs - failingMs,
+    intervalMs,
+    Math.max(pauseMinMs, isOccupied ? 0 : toleranceMs / 10),
+  );
+  const note = `${isOccupied ? `the service is ${excuse}; ` : ''}tolerated for ${Math.ceil(toleranceMs / 1000)} s`;
+  return { type: 'tolerate', note, pauseMs: Math.ceil(pauseMs), ...(isOccupied && { excuse }) };
 }

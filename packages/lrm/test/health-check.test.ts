@@ -147,6 +147,10 @@ describe('a check that fails on a running service', () => {
     expect(untilFailure(100, { ...others, [healthCheckMeta.toleranceMs]: '0' }, checkExitCode.busy).runs).toBe(1);
   });
 
+  test.for([healing, meta])('is tolerated for a minute during a planned restart', (others) => {
+    expect(untilFailure(100, others, checkExitCode.restarting)).toMatchObject({ afterS: 60, reported: [190, 1] });
+  });
+
   test.for([healing, meta])('of a clone is tolerated until every other node has run its check', (others) => {
     expect(untilFailure(100, others, checkExitCode.failed, true).afterS).toBe(12);
   });

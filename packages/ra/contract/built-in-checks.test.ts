@@ -1,4 +1,5 @@
 /** The commands in `checks/bin`, and how the checker treats a command's outcome. The service fault table runs them on real servers. */
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Server } from 'node:net';
@@ -7,7 +8,9 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { type Finished, tryRun } from '../../../test/lab/command.ts';
+import { needs, skipIf } from '../../../test/support/needs.ts';
 import { checkNfs, isInGracePeriod } from '../checks/nfs.ts';
+import type { HealthCheckJob } from '../src/health-check.ts';
 import { checkExitCode } from '../src/index.ts';
 
 let work = '';
@@ -27,6 +30,7 @@ function check(
   programs: Readonly<Record<string, string>> = {},
   timeoutMs = 30_000,
   confirmsHang = false,
+  more: Partial<HealthCheckJob> = {},
 ): Promise<Finished> {
   for (const [name, text] of Object.entries(programs))
     writeFileSync(join(work, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
@@ -39,6 +43,7 @@ function check(
       isPromoted: false,
       remainingMs: 60_000,
       monitor: [],
+      ...more,
     }),
     environment: {
       PATH: `${work}:/usr/bin:/bin`,
@@ -73,6 +78,30 @@ test.for([
     expect(await check(command)).toMatchObject({ code, stderr: `ocf-exit-reason:${reason}\n` });
   },
 );
+
+test.for([
+  ['while :; do :; done', 'sleep 1; exit 28', checkExitCode.busy],
+  ['read -r _', 'sleep 1; exit 28', checkExitCode.failed],
+] as const)(
+  "a command's own timeout is excused only if the service works: %s",
+  { ...slow, ...skipIf(needs('CAP_SYS_NICE').unmet) },
+  async ([service, command, code]) => {
+    const mark = 978;
+    const slack = Number(readFileSync('/proc/self/timerslack_ns', 'utf8')) + mark;
+    const child = spawn('sh', ['-c', `echo ${slack} >/proc/$$/timerslack_ns; echo; ${service}`]);
+    onTestFinished(() => void child.kill());
+    await once(child.stdout, 'data');
+    expect((await check(command, {}, 30_000, false, { mark })).code).toBe(code);
+  },
+);
+
+test.for([
+  ['false', 'true', checkExitCode.restarting],
+  ['false', 'false', checkExitCode.failed],
+  ['true', 'true', 0],
+] as const)('the check %s, with a restart query of %s, exits with %d', slow, async ([command, query, code]) => {
+  expect((await check(command, {}, 30_000, false, { restartQuery: [query] })).code).toBe(code);
+});
 
 test('a full disk is named, and causes no recovery', slow, async () => {
   const df = (free: number): string => `echo header; echo disk 900000 ${900_000 - free} ${free} 50% /`;

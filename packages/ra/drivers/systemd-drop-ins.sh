@@ -56,6 +56,15 @@ remove_stop_timeouts() {
 	return 0
 }
 
+# restart_drop_in UNIT: prints the second drop-in.
+restart_drop_in() (
+	own=$(own_restart "$1")
+	unit=$1 statuses=
+	[ "${own:-no}" = no ] || statuses=$(expiry_statuses "$own" "$(written_setting RuntimeMaxSec)" "$(written_setting Type)")
+	printf '%s\n[Service]\nRestart=%s\n' "$heading" "$(restart_setting "$own")" &&
+		{ [ -z "$statuses" ] || echo "RestartForceExitStatus=$statuses"; }
+)
+
 take_over() {
 	for one in $owned; do
 		directory=$units/$one.d
@@ -67,8 +76,7 @@ Before=systoled.service systole-remote.service
 StartLimitIntervalSec=0
 END
 		[ "${one##*.}" = service ] || continue
-		printf '\n[Service]\nRestart=no\n' >>"$directory/$first.conf" &&
-			printf '%s\n[Service]\nRestart=%s\n' "$heading" "$(restart_setting "$(own_restart "$one")")" >"$directory/$last.conf" || return 1
+		printf '\n[Service]\nRestart=no\n' >>"$directory/$first.conf" && restart_drop_in "$one" >"$directory/$last.conf" || return 1
 	done
 	order daemon-reload
 }

@@ -14,6 +14,17 @@ restart_setting() {
 	case $1 in always | on-success) echo on-success ;; *) echo no ;; esac
 }
 
+# expiry_statuses RESTART RUNTIME_MAX_SEC TYPE: prints the statuses with which a service exits when its RuntimeMaxSec= expires, if it
+# asks to be restarted then. systemd counts that planned exit as a timeout. 143 is how Java and shells report SIGTERM.
+expiry_statuses() {
+	case $2 in '' | infinity) return ;; esac
+	[ "$3" != oneshot ] || return 0
+	case $1 in
+	always) echo SIGTERM 143 0 ;;
+	on-failure | on-abnormal) echo SIGTERM 143 ;; # 0 is also the status of a job that has completed
+	esac
+}
+
 # A loop of exits is judged over this many restarts.
 loop_restarts=10
 

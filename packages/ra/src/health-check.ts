@@ -1,7 +1,7 @@
 /** Builds the command that runs a resource's health check. The program is `agents/check/resource-check.ts`. */
 import { type AgentCommand, agentCommand, serviceEnvironment } from './command.ts';
 import type { OperationContext } from './environment.ts';
-import { type AgentPlaces, driverPath, type LocatedAgent } from './places.ts';
+import { type AgentPlaces, driverPath, type LocatedAgent, unitName } from './places.ts';
 
 export interface HealthCheck {
   /** A URL with options, or a shell command. */
@@ -35,8 +35,10 @@ export const checkExitCode = {
   confirmed: 102,
   /** The command reports a problem that needs no recovery. */
   degraded: 103,
-  /** The check timed out while the service's processes were working. */
+  /** The check got no response while the service's processes were working. */
   busy: 104,
+  /** systemd is restarting the service after a clean or planned exit. */
+  restarting: 105,
 } as const;
 
 /** What the checker reads from standard input. Arguments would be visible to all users, and to `pgrep -f`. */
@@ -45,6 +47,8 @@ export interface HealthCheckJob extends HealthCheck, ServiceProcesses {
   readonly remainingMs: number;
   /** The agent's monitor, which shows whether waiting is still worthwhile. */
   readonly monitor: readonly string[];
+  /** A command that succeeds during a planned restart of the service. */
+  readonly restartQuery?: readonly string[];
   /** See `reloadMarkerOf`. */
   readonly reloadMarker?: string;
 }
@@ -75,6 +79,7 @@ export function healthCheckCommand(
     ...(provider === 'systole' && type === 'compose' && { containerList: containerListOf(context.resource, places) }),
     remainingMs: context.timeoutMs,
     monitor: argv,
+    ...(located.kind === 'systemd' && { restartQuery: [located.path, 'restarting', unitName(type)] }),
     ...(located.kind !== 'ocf' && { reloadMarker: reloadMarkerOf(context.resource, places) }),
   };
   return { argv: [driverPath(places, 'health-check')], environment, stdin: JSON.stringify(job) };

@@ -30,6 +30,18 @@ test.for([
 });
 
 test.for([
+  ['always 1d ""', 'SIGTERM 143 0'],
+  ['on-failure 8 notify', 'SIGTERM 143'],
+  ['on-success 8 ""', ''],
+  ['no 8 ""', ''],
+  ['always "" ""', ''],
+  ['always infinity ""', ''],
+  ['on-failure 8 oneshot', ''],
+])('with Restart, RuntimeMaxSec and Type of %s, the planned exits are "%s"', ([facts, expected]) => {
+  expect(rule(`expiry_statuses ${facts}`).stdout.trim()).toBe(expected);
+});
+
+test.for([
   ['exits immediately', '20 5000 100', true],
   ['exits immediately, with RestartSec=1', '10 12000 1000', true],
   ['has exited only a few times', '9 1000 100', false],

@@ -72,6 +72,7 @@ ExecStop=/bin/sleep 1
   'inbox.path': '[Path]\nPathExists=/run\n',
   'inbox.service': '[Service]\nExecStart=/bin/sleep infinity\n',
   'batch.service': `[Service]\nRestart=always\nRestartForceExitStatus=75\nRestartSec=1h\nExecStart=/bin/sh -c 'until [ -s /run/batch ]; do sleep 0.1; done; exit $$(cat /run/batch)'\n`,
+  'recycled.service': '[Service]\nRestart=always\nRuntimeMaxSec=2\nExecStart=/bin/sleep infinity\n',
   'spinner.service': '[Service]\nRestart=always\nExecStart=/bin/true\n',
   'both.service': '[Service]\nExecStart=/bin/sleep infinity\n',
   'lab.socket': '[Socket]\nListenStream=/run/lab.socket\nAccept=yes\n',
@@ -350,6 +351,18 @@ async function unitCases(): Promise<void> {
       await show('batch', 'SubState'),
     ]);
   }
+  const isRestarting = async (unit: string) =>
+    (await tryRun([ownPlaces().systemdDriver, 'restarting', unit])).code === 0;
+  await results('systemd:lab@8', 'start');
+  await results('systemd:recycled', 'start');
+  await until('it is recycled', async () => (await show('recycled', 'NRestarts')) !== '0');
+  found('an expired RuntimeMaxSec: monitor, restarting, another unit restarting', [
+    await monitor('recycled.service'),
+    await isRestarting('recycled.service'),
+    await isRestarting('lab@8.service'),
+  ]);
+  await results('systemd:recycled', 'stop');
+  await results('systemd:lab@8', 'stop');
   await results('systemd:spinner', 'start');
   await until('the loop is noticed', async () => (await monitor('spinner.service')) === 1, 30_000, 500);
   found('a tight loop of exits: stop, probe', await results('systemd:spinner', 'stop', 'monitor'));

@@ -13,9 +13,16 @@ import { killPrograms, runProgram } from '../../checks/program.ts';
 import { timeoutIn } from '../../checks/reasons.ts';
 import { bad, type CheckResult, good } from '../../checks/result.ts';
 import { isAwaitingSecondCopy, observeWritePause } from './write-pause.ts';
-import { isWorking, sampleActivity } from './activity.ts';
+import { type ActivitySample, isWorking, sampleActivity } from './activity.ts';
 
-const codes: typeof checkExitCode = { failed: 100, exited: 101, confirmed: 102, degraded: 103, busy: 104 };
+const codes: typeof checkExitCode = {
+  failed: 100,
+  exited: 101,
+  confirmed: 102,
+  degraded: 103,
+  busy: 104,
+  restarting: 105,
+};
 /** The OCF exit codes of a running resource: plain or promoted, and their degraded forms. */
 const runningCodes: ReadonlySet<number> = new Set([0, 8, 190, 191]);
 /** How a command reports a problem that needs no recovery. The exit code alone is a failure, as every other one is. */
@@ -27,6 +34,12 @@ const pauseMaxMs = 1000;
 const reserveMaxMs = 1000;
 /** A restart does not help while a volume's writes are paused. A longer pause may be a hung disk, which needs a recovery. */
 const writePauseMaxMs = 30_000;
+/** A command that fails after this time is assumed to have reached its own timeout, as with `curl -m 1`. */
+const ownTimeoutMinMs = 1000;
+/** How long the service's activity is measured after that. */
+const activityPeriodMs = 500;
+/** Recovery waits for this query, and systemd may not respond. */
+const restartQueryMaxMs = 2000;
 
 const job = JSON.parse(readFileSync(0, 'utf8')) as HealthCheckJob;
 const parsed = parseHealthCheck(job.target);
@@ -99,24 +112,42 @@ const explained = (result: CheckResult, timeoutMs: number): string =>
 const isReloading = (): boolean =>
   job.reloadMarker !== undefined && (statSync(job.reloadMarker, { throwIfNoEntry: false })?.mtimeMs ?? 0) > Date.now();
 
+const isRestarting = async (): Promise<boolean> =>
+  job.restartQuery !== undefined &&
+  (await runProgram(job.restartQuery, Math.min(restartQueryMaxMs, leftMs()))).code === 0;
+
+/** Without an `earlier` sample, the period begins now, so that it excludes the work that the check itself has caused. */
+async function isServiceWorking(earlier: ActivitySample | undefined): Promise<boolean> {
+  const before = earlier ?? sampleActivity(job);
+  if (earlier === undefined) await sleep(Math.min(activityPeriodMs, leftMs()));
+  return isWorking(before, sampleActivity(job));
+}
+
 /** The second attempt ends with the first, so confirming a hang takes no extra time. Either one may pass the check. */
 async function checkOnce(): Promise<void> {
   const timeoutMs = attemptMs();
+  const beganMs = performance.now();
   const first = attempt(timeoutMs);
+  const durationMs = first.then(() => performance.now() - beganMs);
   const wasWritePaused = observeWritePause(timeoutMs);
   const halfMs = Math.ceil(timeoutMs / 2);
   const activity = (await Promise.race([first, sleep(halfMs)])) === undefined ? sampleActivity(job) : undefined;
   const isSlow = job.confirmsHang === true && activity !== undefined;
   const attempts = isSlow ? [first, attempt(halfMs)] : [first];
   if ((await Promise.race(attempts)).ok || (await Promise.all(attempts)).some(({ ok }) => ok)) return;
-  if (isReloading()) exit(codes.degraded, `a reload is in progress: ${explained(await first, timeoutMs)}`);
-  if (hasTimedOut(await first) && isAwaitingSecondCopy())
-    exit(codes.degraded, `a strict volume is waiting for its second copy: ${explained(await first, timeoutMs)}`);
-  const mayRepeat = hasTimedOut(await first) && performance.now() < writePauseMaxMs && leftMs() > pauseMaxMs;
-  if (mayRepeat && (await wasWritePaused)) return checkOnce();
-  const isBusy = hasTimedOut(await first) && activity !== undefined && isWorking(activity, sampleActivity(job));
-  markHung(job.confirmsHang === true && hasTimedOut(await first) && !isBusy);
-  exit(isBusy ? codes.busy : isSlow ? codes.confirmed : codes.failed, explained(await first, timeoutMs));
+  const isTimeout = hasTimedOut(await first);
+  const isUnanswered = isTimeout || (parsed.kind === 'command' && (await durationMs) >= ownTimeoutMinMs);
+  const reason = explained(await first, timeoutMs);
+  if (isReloading()) exit(codes.degraded, `a reload is in progress: ${reason}`);
+  if (isUnanswered && isAwaitingSecondCopy())
+    exit(codes.degraded, `a strict volume is waiting for its second copy: ${reason}`);
+  const mayRepeat = isUnanswered && performance.now() < writePauseMaxMs && leftMs() > pauseMaxMs;
+  if (mayRepeat && (await (isTimeout ? wasWritePaused : observeWritePause(activityPeriodMs)))) return checkOnce();
+  const isBusy = isUnanswered && (await isServiceWorking(isTimeout ? activity : undefined));
+  markHung(job.confirmsHang === true && isTimeout && !isBusy);
+  if (isBusy) exit(codes.busy, reason);
+  if (await isRestarting()) exit(codes.restarting, reason);
+  exit(isSlow ? codes.confirmed : codes.failed, reason);
 }
 
 async function waitUntilReady(): Promise<void> {
