@@ -3,6 +3,7 @@
  * rendered from masked data instead (`secrets/structure.ts`); `test/tidy/secrets.test.ts` lists the callers.
  */
 import type { Cib } from './model/cib.ts';
+import type { Configuration } from './model/configuration.ts';
 import { escapeXml } from './xml/writer.ts';
 import { hidden, type Mask, reveal, Secret } from './secret-values/secret.ts';
 import { maskCib, maskSecrets } from './secrets/structure.ts';
@@ -51,6 +52,14 @@ export const echoesIn = (data: unknown): readonly Secret[] => echoesOf((mask) =>
 /** Includes the parameters that the agents mark as private. */
 export const echoesInCib = (cib: Cib): readonly Secret[] => echoesOf((mask) => maskCib(cib, { mask }));
 
+/** A log outlives the configuration, so this adds the secrets of every `earlier` version of a resource. */
+export function echoesInHistory(cib: Cib, earlier: Iterable<Configuration>): readonly Secret[] {
+  // Configurations share the resources that have not changed, so each version is read once.
+  const versions = new Set([cib.configuration, ...earlier].flatMap(({ resources }) => resources));
+  const all = { ...cib, configuration: { ...cib.configuration, resources: [...versions] } };
+  return distinctSecrets([...echoesInCib(cib), ...echoesInCib(all)]);
+}
+
 /** The same for an agent's parameters. `isPrivate` selects those that its metadata or the configuration marks as private. */
 export const secretParameters = (
   parameters: Readonly<Record<string, string>>,
@@ -80,16 +89,25 @@ const option = /(?<![\w.-])([\w.-]+)=([^\s,;&]+)/g;
 const passwordArgument =
   /(--(?:password|passwd|pass|token|secret) +|\b(?:mysql|mariadb)[\w-]{0,16} (?:[^;|&\n]{0,200}? )?-p|\b(?:redis|valkey)-cli (?:[^;|&\n]{0,200}? )?-a +|\bsshpass -p *|\bipmitool (?:[^;|&\n]{0,200}? )?-P *|\bcurl (?:[^;|&\n]{0,200}? )?(?:-u|--user) +[^\s:]{0,256}:)(?:'[^']+'|"[^"]+"|[^\s;|&'"-][^\s;|&'"]*)/g;
 
+const unicodeEscaped = (text: string, pattern: RegExp): string =>
+  text.replaceAll(pattern, (unit) => `\\u${unit.codePointAt(0)?.toString(16).padStart(4, '0')}`);
+
+/** How JavaScript, Python, PHP and Go write a string in JSON by default. */
+function inJson(value: string): readonly string[] {
+  const plain = JSON.stringify(value).slice(1, -1);
+  const ascii = unicodeEscaped(plain, /[^ -~]/g);
+  return [...new Set([plain, ascii, ascii.replaceAll('/', String.raw`\/`), unicodeEscaped(plain, /[<>&]/g)])];
+}
+
 /** Masks known secrets, including their JSON-, XML- and URL-escaped forms. */
 export function withoutEchoes(output: string, secrets: readonly Secret[]): string {
-  const inJson = (value: string): string => JSON.stringify(value).slice(1, -1);
   const forms = secrets
     .map(reveal)
     .filter((value) => value.length >= searchedLengthMin && !/^(?:true|false|\d{1,5})$/i.test(value))
     .flatMap((value) => [
       value,
-      inJson(value),
-      inJson(inJson(value)),
+      ...inJson(value),
+      ...inJson(value).flatMap(inJson),
       escapeXml(value),
       encodeURIComponent(value.toWellFormed()),
     ]);

@@ -5,6 +5,7 @@ import {
   type Cib,
   diff,
   echoesIn,
+  echoesInHistory,
   emptyCib,
   importCib,
   isSecretName,
@@ -201,4 +202,42 @@ test('edits and conflicts show values, but no secrets', () => {
   const words = (data: unknown) => JSON.stringify(data).match(/Zebra|old|new|other/g);
   expect(words(maskEdits(change.edits, before, after))).toEqual(['old', 'new']);
   expect(words(applyChange(cibWith('other', 'second'), change))).toEqual(['old', 'other']);
+});
+
+test.for([
+  ['Python', String.raw`P\u00e4/\ud83d\ude00&1`],
+  ['PHP', String.raw`P\u00e4\/\ud83d\ude00&1`],
+  ['Go', String.raw`Pä/😀\u00261`],
+  ['Python, inside a JSON log record', String.raw`P\\u00e4/\\ud83d\\ude00&1`],
+] as const)('a known secret is removed from the JSON of %s', ([, text]) => {
+  expect(withoutEchoes(text, secretsIn({ name: 'passwd', value: 'Pä/😀&1' }))).toBe('******');
+});
+
+test.for([
+  ['curl admin:Zebra@localhost:8080/?k=Zebra', 'curl admin:******@localhost:8080/?k=******'],
+  ['curl localhost/health?k=Zebra', 'curl localhost/health?k=******'],
+  ['run nginx:1.27@sha256:0a1b', 'run nginx:1.27@sha256:0a1b'],
+  ['rsync anna@backup:/srv mailto:anna@example.org', 'rsync anna@backup:/srv mailto:anna@example.org'],
+] as const)('a URL needs no scheme to be masked: %s', ([command, masked]) => {
+  expect(maskValue('health-check', command)).toBe(masked);
+});
+
+test('a secret stays masked in a log after it has been replaced, or its resource deleted', () => {
+  const configured = (id: string, environment: string): Cib['configuration'] => ({
+    ...emptyCib.configuration,
+    resources: [
+      {
+        kind: 'primitive',
+        id,
+        agent: { class: 'ocf', provider: 'systole', type: 'command' },
+        parameters: [{ id: `${id}-set`, pairs: [{ id: `${id}-env`, name: 'environment', value: environment }] }],
+        meta: [],
+        utilization: [],
+        operations: { list: [] },
+      },
+    ],
+  });
+  const cib = { ...emptyCib, configuration: configured('app', 'A=Zebra-3') };
+  const earlier = [configured('app', 'DB=postgres://a:Zebra%212@db/x'), configured('old', 'A=Zebra-1')];
+  expect(withoutEchoes('Zebra-1 Zebra!2 Zebra-3 app', echoesInHistory(cib, earlier))).toBe('****** ****** ****** app');
 });

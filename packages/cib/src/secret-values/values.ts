@@ -117,10 +117,13 @@ const maskOptions = (word: string, mask: Mask): string =>
     })
     .join('');
 
+/** Clients such as curl accept `USER:PASSWORD@HOST` and `HOST/PATH?QUERY`. An image's digest and a mail address look similar. */
+const urlWithoutScheme = /^(?!mailto:|.*@sha\d+:)(?:[\w.%-]+:[^/]+@[\w[]|[\w.:[\]-]+(?:\/[^?]*)?\?[\w.%[\]-]+=)/;
+
 /** A user name without a password is an access token, except for SSH. Any value in a query may be a key or a signature. */
 function maskUrls(word: string, mask: Mask): string {
-  const [, scheme, credentials, rest = ''] =
-    /^(.*?:\/\/)(?:([^/:]*:(?!\d*\/).*|[^/]+)@)?(.*)$/s.exec(word) ?? ([] as readonly undefined[]);
+  const scheme = /^.*?:\/\//s.exec(word)?.[0] ?? (urlWithoutScheme.test(word) ? '' : undefined);
+  const [, credentials, rest = ''] = /^(?:([^/:]*:(?!\d*\/).*|[^/]+)@)?(.*)$/s.exec(word.slice(scheme?.length)) ?? [];
   const query = (text: string): string =>
     text.replaceAll(/([?&]([\w.%[\]-]+)=)([^&]+)/g, (whole, start: string, name: string, value: string) =>
       scheme !== undefined || isSecretName(name) ? start + mask(new Secret(value, isSecretName(name))) : whole,

@@ -26,7 +26,9 @@ describe('the command line of service add', () => {
     ['shop --unit a --ip 10.0.0.1/33', 'expected an IP address'],
     ['shop --unit a --check localhost:80/health', 'did you mean http://localhost:80/health'],
     ['shop --unit a --ip 10.0.0.9 --stateless --check http://10.0.0.9/', 'use localhost'],
-    ['shop --command a --env 1A=b', 'not the name of a variable'],
+    ['shop --command a --env 1A=b', 'only letters, digits and _ in the name'],
+    ['shop --command a --env Zebra', /^(?!.*Zebra).*expected NAME=VALUE/],
+    ['shop --command a --env KEY=a\rb', /value of KEY has more than one line.*--env-file/],
     ['shop --unit a --start-timeout 0', 'at least 1s'],
   ])('refuses %s', (line, message) => expect(() => service(line)).toThrow(message));
 

@@ -19,7 +19,7 @@ import {
   variableName,
 } from '@systole/services/definition/settings';
 import { addOptions, setOptions } from '../../options/service.ts';
-import { durationArgument, pairArgument } from '../../shell/arguments.ts';
+import { durationArgument } from '../../shell/arguments.ts';
 import { type OptionValues, readCommandOptions } from '../../shell/command-options.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { declaredData, readProtection, readStorage } from './volume-request.ts';
@@ -176,8 +176,12 @@ function readAddress(text: string): Address {
 }
 
 function variable(word: string): string {
-  const [name, value] = pairArgument(word);
-  if (!/^[A-Za-z_]\w*$/.test(name)) throw new UsageError(`--env: "${name}" is not the name of a variable`);
+  const [, name, value = ''] = /^([A-Z_]\w*)=(.*)$/is.exec(word) ?? [];
+  // Without a valid name, any part of the word may be the secret.
+  if (name === undefined)
+    throw new UsageError('--env: expected NAME=VALUE, with only letters, digits and _ in the name');
+  if (!/^.*$/.test(value))
+    throw new UsageError(`--env: the value of ${name} has more than one line; put it in a file, and use --env-file`);
   return `${name}=${sh`${value}`}`;
 }
 

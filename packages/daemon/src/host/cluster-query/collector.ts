@@ -17,6 +17,7 @@ import type {
   TakeoverAct,
   TakeoverOrder,
 } from '@systole/api';
+import { earlierConfigurations } from '@systole/cib';
 import { eventFilter } from '@systole/diagnostics/history/topics';
 import { defined, type Instant } from '@systole/kernel';
 import { runFile } from '@systole/machine/system/run-file';
@@ -96,7 +97,8 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
       return await pack({ directors: await directorReports(parts.node.cib.configuration, parts.profile.places) });
     case 'logs': {
       const present = { now: Date.now(), timeZone: parts.timeZone };
-      const site = { cib: parts.node.cib, node: parts.node.self, places: parts.profile.places, present };
+      const earlier = earlierConfigurations(parts.node.controller.replica.state);
+      const site = { cib: parts.node.cib, earlier, node: parts.node.self, places: parts.profile.places, present };
       return await packNewest(await resourceLogs(question, site), (logs) => ({ logs }));
     }
     case 'probes':

@@ -3,7 +3,15 @@ import { existsSync } from 'node:fs';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ResourceLog } from '@systole/api';
-import { type Cib, echoesIn, type Secret, secretParameters, withoutEchoes, withoutLoggedSecrets } from '@systole/cib';
+import {
+  type Cib,
+  type Configuration,
+  echoesInHistory,
+  type Secret,
+  secretParameters,
+  withoutEchoes,
+  withoutLoggedSecrets,
+} from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { printable } from '@systole/kernel';
 import { readSecrets } from '@systole/linux/processes/secrets';
@@ -26,6 +34,8 @@ interface LogRequest {
 
 interface Site {
   readonly cib: Cib;
+  /** The configurations in the history. */
+  readonly earlier: Iterable<Configuration>;
   readonly node: string;
   readonly places: AgentPlaces;
   readonly present: Present;
@@ -34,7 +44,7 @@ interface Site {
 type Output = Pick<ResourceLog, 'lines' | 'at'>;
 
 export async function resourceLogs({ resource, lines }: LogRequest, site: Site): Promise<readonly ResourceLog[]> {
-  const configured = echoesIn(site.cib.configuration);
+  const configured = echoesInHistory(site.cib, site.earlier);
   const services = loggingServices(site.cib, resource, site.node, site.present);
   const logs = services.flatMap((service) =>
     service.sources.map(async (source): Promise<readonly ResourceLog[]> => {
