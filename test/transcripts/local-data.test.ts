@@ -48,12 +48,16 @@ test('a file that leaves the node out does not release the service', async () =>
   expect(cluster.configuration).toContain('data-node=n2');
 });
 
-test.for(['remove', 'replace'])('"cluster %s" refuses the node, even with --force', async (verb) => {
-  const cluster = await withDataOnN2();
-  expect(await cluster.shell(`--force cluster ${verb} n2 --drain`)).toMatch(
-    /n2 has the only copy of the data of wiki/u,
-  );
-});
+test.for(['remove', 'replace'])(
+  '"cluster %s" refuses the node, even with --force and a stopped service',
+  async (verb) => {
+    const cluster = await withDataOnN2();
+    expect(await cluster.shell('--wait resource stop wiki')).toBeUndefined();
+    expect(await cluster.shell(`--force cluster ${verb} n2 --drain`)).toMatch(
+      /n2 has the only copy of the data of wiki/u,
+    );
+  },
+);
 
 test('the status names the node on which a service has left its data', async () => {
   const cluster = new OperatedCluster();

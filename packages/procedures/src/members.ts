@@ -71,11 +71,11 @@ function checkNode(request: MemberRequest, seen: Observation): void {
 
 /** A new machine of the same name would start the service without its data. `--force` does not say what to do about that. */
 function needNoLocalData(node: string, { cib: { configuration } }: Observation): void {
-  const { service } = [...dataNodesOf(configuration).values()].find((one) => one.node === node && !one.isStopped) ?? {};
+  const { service } = [...dataNodesOf(configuration).values()].find((one) => one.node === node) ?? {};
   if (service === undefined) return;
   throw refused(
-    `${node} has the only copy of the data of ${service}. Stop the service until you have copied or restored its data (${sh`systole resource stop ${service}`}), ` +
-      `or run it on another node without that data (${sh`systole service abandon-data ${service}`} NODE)`,
+    `${node} has the only copy of the data of ${service}. First copy or restore that data to another node, and bind the service to it: ` +
+      `${sh`systole service abandon-data ${service}`} NODE. A stopped service stays stopped`,
   );
 }
 

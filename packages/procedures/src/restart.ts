@@ -2,7 +2,7 @@
 import { isFenceDevice } from '@systole/api/resource-rows';
 import { clusterOption } from '@systole/cib';
 import { checkPromotions } from '@systole/diagnostics/questions/broken-promotions';
-import { SystoleError } from '@systole/kernel';
+import { sh, SystoleError } from '@systole/kernel';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { call, type Observation, type Steps } from './host.ts';
 import { firstOf } from './obstacles.ts';
@@ -70,7 +70,8 @@ function* prepare(run: Run, node: string): Steps {
   if (run.procedure !== undefined && canMove(found, node)) {
     yield* checkDrain(run, found, node);
     const stranded = firstOf(found.obstacles, 'soleCopy', 'placement');
-    if (stranded !== undefined) yield* call('remark', `warning: ${stranded}`);
+    if (stranded !== undefined && hasPeers(found.seen, node))
+      throw refused(`${stranded}. To keep it running, first run: ${sh`systole node maintenance ${node}`}`);
     const watched = { ...watching(found.seen, found.stranded), ...run.procedure.data };
     yield* moveServices(run, node, watched, Math.max(run.timeoutMs, defaultTimeoutMs));
     found = yield* check(run, node);

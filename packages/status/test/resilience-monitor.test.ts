@@ -97,7 +97,7 @@ test('the status waits for the analysis of a small cluster, but not indefinitely
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const result = monitorOf(cib, { hangs: true }).monitor.current('background');
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(60_000);
   expect((await result).summary).toContain('the analysis is still running');
 });
 

@@ -19,8 +19,6 @@ export interface DataNode {
   /** The top-level resource. */
   readonly service: string;
   readonly node: string;
-  /** Its `target-role` is `Stopped`. */
-  readonly isStopped: boolean;
 }
 
 /** By primitive, the only node on which it may run. Each instance of a clone or bundle has its own data. */
@@ -32,7 +30,7 @@ export function dataNodesOf({ resources, resourceDefaults }: Configuration): Rea
     if (resource.kind === 'group') for (const member of resource.members) visit(member, service, meta);
     const node = meta.get('data-node');
     if (resource.kind === 'primitive' && node !== undefined && node !== '' && mayHaveLocalData(meta))
-      found.set(resource.id, { service, node, isStopped: metaAttribute(meta, 'target-role') === 'Stopped' });
+      found.set(resource.id, { service, node });
   };
   const defaults = unconditionalValues(resourceDefaults);
   for (const top of resources) visit(top, top.id, defaults);

@@ -131,7 +131,7 @@ export const cluster: Level = {
       safety: { simulatedAs: 'procedure restart' },
       details:
         'The restart waits for any other procedure, so running it on all nodes at once restarts one after another. ' +
-        'It is refused if the other nodes would lose quorum and stop resources, or if a service fails to start on them. ' +
+        'It is refused if the other nodes would lose quorum and stop resources, or if a service cannot run on them. ' +
         'With --force, or without quorum, it starts immediately.',
       arguments: [],
       run: async (context) => (await clusterCommands()).service(context, 'restart'),

@@ -119,6 +119,7 @@ test('a virtual machine with remote-node runs as an ordinary resource if guests 
     <lrm_resource id="g1" class="ocf" provider="pacemaker" type="remote" container="vm">${record('g1', 'start', 1, 0)}</lrm_resource>`;
   expect(actionsOf(cluster(vm, { history: failed })).filter((text) => !text.includes('power'))).toEqual([
     'vm_monitor_0 b',
+    'vm_monitor_10000 a',
   ]);
 });
 
