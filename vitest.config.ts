@@ -66,7 +66,7 @@ export const slow = [
   'packages/ra/contract/{addresses,built-in-checks,command}.test.ts',
   'packages/ra/contract/volume-file-system.test.ts',
   'packages/ra/test/ipvs/reachability.test.ts',
-  'packages/ra/contract/{pgsql,pgsql-administration,pgsql-storage,pgsql-swap,redis-administration,shells,templates}.test.ts',
+  'packages/ra/contract/{pgsql,pgsql-administration,pgsql-storage,pgsql-swap,pgsql-tls,redis-administration,shells,templates}.test.ts',
   'packages/ra/test/ipvs/table-writer.test.ts',
   'packages/stonith/contract/families.test.ts',
   'packages/stonith/test/fencer.property.ts',

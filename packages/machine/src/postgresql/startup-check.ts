@@ -1,6 +1,8 @@
-/** Finds the errors in a server's configuration files that would keep it from starting again, without disturbing it. */
-import { join } from 'node:path';
+/** Finds the errors in a server's configuration files that would keep it from starting or replicating again, without disturbing it. */
+import { X509Certificate } from 'node:crypto';
+import { join, resolve } from 'node:path';
 import { SystoleError } from '@systole/kernel';
+import { readConfig } from './config-files.ts';
 import { type LocalServer, query, runAs } from './local-server.ts';
 
 /** Only libraries are loaded, but a command for a key's passphrase may wait for input. */
@@ -37,8 +39,24 @@ function hbaErrors(server: LocalServer): readonly string[] {
   }
 }
 
+/** The object identifiers of Ed25519 and Ed448. Channel binding needs the digest of a certificate's signature, and these have none. */
+const edDsaIds: ReadonlySet<string> = new Set(['1.3.101.112', '1.3.101.113']);
+
+function certificateErrors(server: LocalServer): readonly string[] {
+  const { owner, bin, data, config, isTlsRequired, connectionOptions } = server;
+  if (!isTlsRequired || /channel_binding.*disable/.test(connectionOptions)) return [];
+  const setting = (name: string): string =>
+    runAs(owner, [join(bin, 'postgres'), '-C', name, '-D', data, '-c', `config_file=${config}`], '', timeoutMs);
+  if (setting('ssl') !== 'on') return [];
+  const path = resolve(data, setting('ssl_cert_file'));
+  if (!edDsaIds.has(new X509Certificate(readConfig(server, path)).signatureAlgorithmOid)) return [];
+  return [
+    `replication cannot use ${path}, which is signed with Ed25519 or Ed448; use a certificate that is signed with RSA or ECDSA`,
+  ];
+}
+
 /** The server must be running. */
 export function startupErrors(server: LocalServer, options = ''): readonly string[] {
   const errors = settingErrors(server, options);
-  return errors.length > 0 ? errors : hbaErrors(server);
+  return errors.length > 0 ? errors : [...hbaErrors(server), ...certificateErrors(server)];
 }

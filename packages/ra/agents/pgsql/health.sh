@@ -134,8 +134,11 @@ full_tablespace() {
 # Prints why a running server is degraded.
 degradation() {
 	! has_flag bad-config || ! is_config_valid || reload_settings
+	! has_flag certificate-due || { clear_flag certificate-due && reload_settings; }
 	impairment && return
 	! ${is_full:-false} || { echo 'the server refuses new clients, because all connections are in use (max_connections)' && return; }
+	! has_flag bad-certificate ||
+		{ echo 'replication cannot use ssl_cert_file, which is signed with Ed25519 or Ed448; use a certificate that is signed with RSA or ECDSA' && return; }
 	# A standby is the server that must work next, so its files are always checked.
 	has_flag bad-config || { is_standby && ! is_config_valid; } || return
 	echo "$config or a file that it includes has an error, so the server could not be restarted"

@@ -130,6 +130,7 @@ agent_report() {
 		report_inventory
 		report_space
 		report_settings
+		review_certificate
 		slots=$(sql 10 "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical' ORDER BY 1") &&
 			publish logical-slots "$(echo "$slots" | xargs)"
 	fi
