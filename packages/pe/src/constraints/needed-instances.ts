@@ -9,30 +9,31 @@ import type { OrderRelation } from './relations.ts';
 
 function impliedOrder(order: OrderRelation, clone: Instance | undefined): readonly OrderRelation[] {
   if (clone?.kind !== 'clone') return [];
-  if (clone.isPromotable) return [{ ...order, first: [clone], firstAction: 'promote', isClusterWide: true }];
+  if (clone.isPromotable) return [{ ...order, first: [clone], firstAction: 'promote' }];
   // This order exists only while no instance is running, so that a slow start on another node does not delay a failover.
   const isDown = isHotStandby(clone) && !clone.activeNodes.some((node) => !node.isUnclean && isRunningOn(clone, node));
   return isDown ? [{ ...order, first: clone.children, quorum: 1 }] : [];
 }
 
-export function neededInstances(
+/** Clients reach a primary from every node. An interleaved order would confine them to its node. */
+const withScope = (order: OrderRelation): OrderRelation =>
+  order.firstAction === 'promote' ? { ...order, isClusterWide: true } : order;
+
+export function withNeededInstances(
   { cib, roots }: ClusterState,
   orders: readonly OrderRelation[],
 ): readonly OrderRelation[] {
   const needs = new Set(
     cib.configuration.constraints.flatMap((one) => (constraintPurpose(one) === 'needs' ? one.id : [])),
   );
-  if (needs.size === 0) return [];
+  if (needs.size === 0) return orders;
   const services = servicesOfConfiguration(cib.configuration);
-  return orders
-    .filter(({ id, kind, isSymmetric }) => needs.has(id) && kind === 'mandatory' && !isSymmetric)
-    .flatMap((order) => {
-      const needed = services.find(
-        ({ isCloned, addressTops }) => isCloned && order.first.some(({ id }) => addressTops.includes(id)),
-      );
-      return impliedOrder(
-        order,
-        roots.find(({ id }) => id === needed?.name),
-      );
-    });
+  return orders.flatMap((order) => {
+    if (!needs.has(order.id) || order.kind !== 'mandatory' || order.isSymmetric) return order;
+    const needed = services.find(
+      ({ isCloned, addressTops }) => isCloned && order.first.some(({ id }) => addressTops.includes(id)),
+    );
+    const clone = roots.find(({ id }) => id === needed?.name);
+    return [order, ...impliedOrder(order, clone)].map(withScope);
+  });
 }

@@ -3,7 +3,7 @@ import { evaluateRule } from '@systole/cib';
 import type { ClusterState, Message } from '../observe/cluster-state.ts';
 import { readColocation } from './colocations.ts';
 import { readLocation } from './locations.ts';
-import { neededInstances } from './needed-instances.ts';
+import { withNeededInstances } from './needed-instances.ts';
 import { readOrder } from './orders.ts';
 import { References, type Resolved } from './references.ts';
 import type { ColocationRelation, LocationRelation, OrderRelation, Relations, TicketRelation } from './relations.ts';
@@ -45,8 +45,16 @@ export function readRelations(observed: ClusterState): Relations {
         break;
     }
   }
-  orders.push(...neededInstances(state, orders));
   const locationsOf = Map.groupBy(locations, ({ resource }) => resource);
   const ticketsOf = Map.groupBy(tickets, ({ resource }) => resource);
-  return { locations, locationsOf, colocations, orders, tickets, ticketsOf, recheckBy, messages };
+  return {
+    locations,
+    locationsOf,
+    colocations,
+    orders: withNeededInstances(state, orders),
+    tickets,
+    ticketsOf,
+    recheckBy,
+    messages,
+  };
 }
