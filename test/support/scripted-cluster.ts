@@ -341,10 +341,14 @@ export class ScriptedCluster {
   }
 }
 
-function readCall(
-  { argv: [program = '', argument = ''], environment, stdin }: StartProcess,
-  isAlert: boolean,
-): Pick<Call, 'kind' | 'subject' | 'action' | 'values'> {
+function readCall(started: StartProcess, isAlert: boolean): Pick<Call, 'kind' | 'subject' | 'action' | 'values'> {
+  const { argv, environment, stdin } = started;
+  const [program = '', argument = ''] = argv;
+  if (program.endsWith('/require-mounts')) {
+    const end = argv.indexOf('--');
+    const mounts = argv.slice(3, end).join(':');
+    return readCall({ ...started, argv: argv.slice(end + 1), environment: { ...environment, mounts } }, isAlert);
+  }
   if (isAlert) return { kind: 'alert', subject: program, action: 'alert', values: environment };
   if (program.includes('/fence_')) {
     const values = Object.fromEntries(stdin.split('\n').map((line) => line.split('=') as [string, string]));

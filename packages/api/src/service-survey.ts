@@ -122,6 +122,8 @@ export interface Installation {
   readonly stateDirectories?: readonly string[];
   /** One of those directories has files. Members with feature set 15 do not report it. */
   readonly hasStoredData?: boolean;
+  /** The mounts that contain its state, other than those of the operating system. `isShared` is set for a network or cluster file system. */
+  readonly dataMounts?: readonly { readonly point: string; readonly isShared: boolean }[];
   readonly networks: readonly { readonly nic: string; readonly address: string; readonly prefix: number }[];
   /** The hardware address of another host that responds for `address`. */
   readonly addressOwner?: string;

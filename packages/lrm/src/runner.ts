@@ -17,6 +17,7 @@ import {
   healthCheckCommand,
   type LocatedAgent,
   locateAgent,
+  mountCheckOf,
   operationResult,
   reloadAction,
   tracerOf,
@@ -256,7 +257,7 @@ export class Runner {
     const starter = starterOf(run, places);
     // A probe runs directly, so that an agent that cannot be executed is recognized before it is started.
     const wrapper = starter.length > 0 || isProbe(run) ? starter : tracerOf(context, places);
-    const argv = [...wrapper, ...shell, ...command.argv];
+    const argv = [...mountCheckOf(context, located, places), ...wrapper, ...shell, ...command.argv];
     this.#context.emit({
       type: 'startProcess',
       id: processId,

@@ -195,6 +195,18 @@ const environmentFile = ({ agent, parameters }: Pick<OperationContext, 'agent' |
 export const traceDirectory = (type: string, base = '/var/lib/heartbeat/trace_ra'): string =>
   `${base}/${type.replace(/^.*\//, '')}`;
 
+/** The wrapper command that fails a start unless the mount points in `data-mounts` are mounted. */
+export function mountCheckOf(
+  { agent, resource, operation, meta }: OperationContext,
+  { kind }: LocatedAgent,
+  places: AgentPlaces,
+): readonly string[] {
+  const points = meta['data_mounts'] ?? '';
+  if (operation !== 'start' || points === '') return [];
+  const unit = kind === 'systemd' ? unitName(agent.type) : '';
+  return [driverPath(places, 'require-mounts'), resource, unit, ...points.split(/:(?=\/)/u), '--'];
+}
+
 /** The wrapper command for an operation with the parameter `trace_ra`. */
 export function tracerOf(
   { agent, resource, operation, parameters }: OperationContext,

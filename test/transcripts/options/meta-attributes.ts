@@ -143,6 +143,11 @@ export const resourceMetaEffects: Effects = {
     return serviceData(cluster(web(meta(setting))).cib.configuration, 'web', [found])?.storage;
   }),
   'data-node': effect('n1', ['n3'], ['n1'], whereIsWeb),
+  'data-mounts': effect('/srv', false, true, (setting) =>
+    cluster(web(meta(setting)))
+      .callsOf('start', 'web')
+      .some(({ values }) => values['mounts'] === '/srv'),
+  ),
   'standby-check': effect('false', [], ['exit status 1'], standbyResults),
   'standby-files': effect('/dev/null', [], ['/dev/null'], standbyResults),
   'standby-files-exclude': effect('/dev/null', ['/dev/null'], [], (setting) =>

@@ -130,6 +130,10 @@ export const resourceMeta = {
     type: text,
     help: 'The node that has the local data of the service. The service runs only there. The cluster sets it, and "service abandon-data" changes it',
   },
+  'data-mounts': {
+    type: text,
+    help: 'The mount points that hold the data of the resource, separated by colons. Its start fails on a node where one is not mounted. --local-data and --shared-data set it',
+  },
   'fast-failover': {
     type: duration,
     default: '0',

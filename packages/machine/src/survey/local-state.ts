@@ -2,6 +2,7 @@
 import { lstat, opendir, readdir, readFile, readlink, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Installation } from '@systole/api';
 import { ignoreCodes } from '@systole/kernel';
 import { statOf } from '@systole/linux/processes/process-stat';
 import { isOpenForWriting } from '@systole/linux/system/open-files';
@@ -135,18 +136,32 @@ export function outermost(all: readonly DataDirectory[]): readonly DataDirectory
     .toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }
 
+/** A machine does not boot without these. */
+const systemMounts: ReadonlySet<string> = new Set(['/', '/usr', '/var', '/var/lib']);
+
+/** The mounts that contain these directories, and that could be missing on a running machine. */
+export function dataMounts(directories: readonly DataDirectory[], mounts: readonly Mount[]) {
+  const byPoint = new Map(directories.map(({ path, storage }) => [mountOf(path, mounts)?.point ?? '/', storage]));
+  return [...byPoint]
+    .filter(([point]) => !systemMounts.has(point))
+    .map(([point, storage]) => ({ point, isShared: storage === 'shared' }));
+}
+
 /** For a service that the cluster does not manage yet. A directory that it declares counts even if it is still empty. */
 export async function localState(
   clues: StateClues,
   counts: typeof mayBeState,
-): Promise<{ readonly stateDirectories: readonly string[]; readonly hasStoredData: boolean }> {
+): Promise<Required<Pick<Installation, 'stateDirectories' | 'hasStoredData' | 'dataMounts'>>> {
   const search = { counts, mounts: await readMounts(), managed: [], since: Infinity };
-  const [stored, all] = await Promise.all(
-    [clues, { ...clues, certain: [...(clues.certain ?? []), ...clues.declared] }].map(async (each) =>
-      (await stateDirectories(each, search)).flatMap(({ path, storage }) => (storage === 'local' ? path : [])),
-    ),
-  );
-  return { stateDirectories: all ?? [], hasStoredData: stored?.[0] !== undefined };
+  const [stored, all] = await Promise.all([
+    stateDirectories(clues, search),
+    stateDirectories({ ...clues, certain: [...(clues.certain ?? []), ...clues.declared] }, search),
+  ]);
+  return {
+    stateDirectories: all.flatMap(({ path, storage }) => (storage === 'local' ? path : [])),
+    hasStoredData: stored.some(({ storage }) => storage === 'local'),
+    dataMounts: dataMounts(all, search.mounts),
+  };
 }
 
 /** The first files below a directory, nearest first. Only local storage is read. */

@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { parseMounts } from '@systole/linux/system/separate-storage';
 import { expect, onTestFinished, test } from 'vitest';
-import { localState, mayBeState, pathOnHost, stateDirectories } from '../../src/survey/local-state.ts';
+import { dataMounts, localState, mayBeState, pathOnHost, stateDirectories } from '../../src/survey/local-state.ts';
 
 /** Everything in a temporary directory would be excluded, so the real rule has a test of its own. */
 const isData = (path: string): boolean => !/\.log$|\/cache\/|^\/run/u.test(path);
@@ -72,6 +72,16 @@ test('a file that is open for writing counts, but not one that is only read, nor
   const { stateDirectories: found } = await localState({ declared: [], likely: [], pids: [process.pid] }, isData);
   for (const file of files) closeSync(file);
   expect(found.filter((path) => path.startsWith(root))).toEqual([`${root}/db`]);
+});
+
+test('data needs its innermost mount, unless that belongs to the operating system', () => {
+  const mounts = ['/', '/var', '/srv', '/srv/nfs'].map((point) => ({ root: '/', point, device: '8:1', type: 'ext4' }));
+  const local = ['/opt/a', '/var/lib/a', '/srv/a', '/srv/b'].map((path) => ({ path, storage: 'local' as const }));
+  const all = [...local, { path: '/srv/nfs/a', storage: 'shared' as const }].map((one) => ({ ...one, isInUse: true }));
+  expect(dataMounts(all, mounts)).toEqual([
+    { point: '/srv', isShared: false },
+    { point: '/srv/nfs', isShared: true },
+  ]);
 });
 
 test("in a home directory, only the user's databases and changed files count", async () => {

@@ -179,6 +179,8 @@ function addResourceMeta(instance: PrimitiveInstance, meta: Record<string, strin
   const guest = instance.meta.get('remote-node');
   if (guest !== undefined) meta['remote_node'] = guest;
   if (instance.isSelfHealing) meta['self_healing'] = 'true';
+  const mounts = instance.meta.get('data-mounts');
+  if (mounts !== undefined) meta['data_mounts'] = mounts;
   if (launcher !== undefined) meta['container'] = launcher.id;
   if (agent.provider === 'systole' && agent.type === 'notify')
     meta['allow_duplicates'] = String(!mustRunOnce(instance.recoveryClass));

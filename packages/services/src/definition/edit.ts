@@ -5,6 +5,7 @@ import { defined } from '@systole/kernel';
 import type { Draft } from '@systole/language/draft/draft';
 import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '../parts.ts';
+import { dataMountsOf } from './data-mounts.ts';
 import { assignDataNode } from './data-nodes.ts';
 import { assign, changeMembers, edited, freeId, primitiveFrom, putPrimitive } from './draft-edits.ts';
 import { withAddresses } from './edit-addresses.ts';
@@ -71,6 +72,10 @@ export function withSettings(
     [named.has('programs'), (one) => withPrograms(one, name, settings.programs, fresh)],
     [named.has('addresses'), (one) => withAddresses(one, name, settings)],
     [named.has('needs'), (one) => withNeeds(one, name, settings.needs)],
+    [
+      named.has('hasNoData') || named.has('hasLocalData') || named.has('hasSharedData'),
+      (one) => withDataMounts(one, request, surveyed),
+    ],
     [true, (one) => withValues(one, request, fresh)],
   ];
   return steps.reduce((configuration, [applies, step]) => (applies ? step(configuration) : configuration), before);
@@ -160,6 +165,24 @@ function hasDefaultCheck(primitive: Primitive): boolean {
   const [check, program] = [metaOf(primitive, 'standby-check'), programOf(primitive)];
   if (check === undefined || program === undefined) return false;
   return check === knownChecks(program)?.check || check.startsWith('$SYSTOLE_AGENTS/compose/compose check ');
+}
+
+/** Only the programs get the attribute, because an earlier member of their group may mount the file system. */
+function withDataMounts(
+  configuration: Configuration,
+  { name, settings }: ServiceRequest,
+  surveyed: readonly SurveyedProgram[],
+): Configuration {
+  const service = serviceNamed(configuration, name);
+  const isRepeated = declaredStorage(settings) === declaredStorage(readSettings(configuration, service));
+  return edited(configuration, (draft) => {
+    for (const primitive of layoutOf(configuration, service).own) {
+      const nodes = surveyed.find(({ program }) => isSameProgram(programOf(primitive), program))?.nodes ?? [];
+      // A repeated command must not forget a mount that is missing at the moment.
+      const kept = isRepeated ? metaOf(primitive, 'data-mounts') : undefined;
+      assign(draft, primitive.id, 'meta', 'data-mounts', kept ?? dataMountsOf(settings, nodes));
+    }
+  });
 }
 
 function withValues(

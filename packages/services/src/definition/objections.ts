@@ -6,6 +6,7 @@ import { formatDiagnostic } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '../parts.ts';
 import { comparisonWarnings } from './comparison-warnings.ts';
+import { unsharedData } from './data-mounts.ts';
 import { fastFailoverWarnings } from './fast-failover.ts';
 import { preflight, type Surveys } from './preflight.ts';
 import { allowingReplicatedFiles } from './replicated-files.ts';
@@ -59,7 +60,7 @@ export function objectionsTo(
   const holders = source === undefined ? (existing?.activeNodes ?? []) : [source];
   const expected = allowingReplicatedFiles(surveys, volume?.directories ?? [], holders);
   const found = preflight(settings, expected, existing?.activeNodes);
-  const problems = [...surveys.unchecked, ...found.problems];
+  const problems = [...surveys.unchecked, ...found.problems, ...unsharedData(request, surveys.programs)];
   const warnings = [...found.warnings, ...fastFailoverWarnings(request, after)];
   if (fencing !== undefined) {
     const stateless =

@@ -78,7 +78,7 @@ export function withVolume(configuration: Configuration, volume: Volume, source:
   const added = edited(withCopies(fitted(configuration, name, statements.join('\n')), volume), (draft) => {
     recordSoleCopy(draft, volume, source, 'created');
     for (const { id } of configuration.resources.filter((one) => one.id === name).flatMap(resourcesWithin))
-      for (const meta of ['data-storage', 'data-node']) assign(draft, id, 'meta', meta, undefined);
+      for (const meta of ['data-storage', 'data-node', 'data-mounts']) assign(draft, id, 'meta', meta, undefined);
   });
   return withMarks(added, name);
 }

@@ -52,7 +52,7 @@ function changedMeta(
 ): NonNullable<VolumeSetup['previousMeta']> {
   const [old, next] = [new Draft(before), new Draft(after)];
   return serviceNamed(before, service).ids.flatMap((id) =>
-    [serviceMetaName, serviceRoleMetaName, 'data-storage', 'data-node'].flatMap((name) => {
+    [serviceMetaName, serviceRoleMetaName, 'data-storage', 'data-node', 'data-mounts'].flatMap((name) => {
       const value = readValue(old.need(id), 'meta', name);
       return value === readValue(next.need(id), 'meta', name)
         ? []

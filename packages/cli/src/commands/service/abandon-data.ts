@@ -32,6 +32,7 @@ export async function abandonData(context: Context, name: string, node: string):
     serviceCommand('abandon-data', name, node),
     (draft) => {
       for (const id of ids) assign(draft, id, 'meta', 'data-storage', id === name ? 'local' : undefined);
+      for (const id of ids) assign(draft, id, 'meta', 'data-mounts', undefined);
       assignDataNode(draft, ids, { service: name, node });
     },
     [name],
