@@ -17,10 +17,21 @@ export interface LinkVerdict {
   readonly recheckAt: number | undefined;
 }
 
+/** It lasts until the link has stayed up, so a flapping link has one long outage. */
+interface Outage {
+  readonly problem: LinkProblem;
+  /** When it is no longer tolerated. */
+  readonly countsFrom: number;
+  readonly isCounted: boolean;
+  readonly upSince?: number;
+}
+
 export class LinkConditions {
   readonly #links: KernelLinks;
   #routes = new Map<string, Route>();
-  #problems = new Map<string, { readonly problem: LinkProblem; readonly upSince?: number }>();
+  #problems = new Map<string, Outage>();
+  /** The resources that had no problem in the last check. */
+  #working = new Set<string>();
 
   constructor(links: KernelLinks) {
     this.#links = links;
@@ -32,26 +43,32 @@ export class LinkConditions {
       if (!states.has(name)) states.set(name, this.#links.problemOf(name));
       return states.get(name);
     };
-    const [before, knownRoutes] = [this.#problems, this.#routes];
-    [this.#problems, this.#routes] = [new Map(), new Map()];
+    const [before, knownRoutes, working] = [this.#problems, this.#routes, this.#working];
+    [this.#problems, this.#routes, this.#working] = [new Map(), new Map(), new Set()];
     const problems = new Map<string, LinkProblem>();
     const recovered: string[] = [];
     let recheckAt: number | undefined;
-    for (const { resource, interfaces, routed, hasPredecessor } of addresses) {
+    for (const { resource, interfaces, routed, hasPredecessor, toleratedMs } of addresses) {
       const selected = routed === undefined ? [] : this.#interfaceFor(routed, knownRoutes.get(routed), problemOf);
       const found = [...selected, ...interfaces].flatMap((name) => problemOf(name) ?? []);
       const current = found.find(({ kind }) => kind !== 'missing') ?? found[0];
       const previous = before.get(resource);
       const upSince = previous?.upSince ?? now;
-      if (current !== undefined) this.#problems.set(resource, { problem: current });
-      else if (previous === undefined) continue;
-      else if (now - upSince >= linkUpDelayMs) recovered.push(resource);
-      else {
-        this.#problems.set(resource, { problem: previous.problem, upSince });
+      if (current !== undefined) {
+        const isTolerable = current.kind === 'no-carrier' && (previous !== undefined || working.has(resource));
+        const countsFrom = isTolerable ? (previous?.countsFrom ?? now + toleratedMs) : now;
+        this.#problems.set(resource, { problem: current, countsFrom, isCounted: now >= countsFrom });
+        if (now < countsFrom) recheckAt = Math.min(recheckAt ?? Infinity, countsFrom);
+      } else if (previous === undefined || now - upSince >= linkUpDelayMs) {
+        this.#working.add(resource);
+        if (previous !== undefined) recovered.push(resource);
+      } else {
+        this.#problems.set(resource, { ...previous, upSince });
         recheckAt = Math.min(recheckAt ?? Infinity, upSince + linkUpDelayMs);
       }
-      const problem = this.#problems.get(resource)?.problem;
-      if (problem !== undefined && !(problem.kind === 'missing' && hasPredecessor)) problems.set(resource, problem);
+      const outage = this.#problems.get(resource);
+      if (outage?.isCounted === true && !(outage.problem.kind === 'missing' && hasPredecessor))
+        problems.set(resource, outage.problem);
     }
     return { problems, recovered, recheckAt };
   }

@@ -1,6 +1,14 @@
 /** Finds the floating addresses in the configuration, and the interfaces that they would use on one node. */
 import { isIP } from 'node:net';
-import { type Cib, isAddressAgent, namedResources, policyInput } from '@systole/cib';
+import {
+  type Cib,
+  defaultGraceMs,
+  fencingGraceMs,
+  isAddressAgent,
+  mustRunOnce,
+  namedResources,
+  policyInput,
+} from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { type ClusterState, type Instance, parametersOn, readClusterState } from '@systole/pe';
 
@@ -13,6 +21,8 @@ export interface TrackedAddress {
   /** Another resource starts first and may create the interface, so a missing one says nothing about the node. */
   readonly hasPredecessor: boolean;
   readonly isManaged: boolean;
+  /** A shorter loss of carrier is no problem, because moving the service would interrupt it for longer. */
+  readonly toleratedMs: number;
   /** Absent for a clone, whose address is on several nodes on purpose. */
   readonly guarded?: {
     /** `ip`, and then the additional addresses. The interface is that of `ip` unless it is given. */
@@ -30,6 +40,7 @@ export function trackedAddresses(cib: Cib, self: string, present: Present): read
   const state = readClusterState(policyInput({ ...cib, status: { ...cib.status, nodes } }, true), present);
   const node = state.nodeByName.get(self.toLowerCase());
   const ordered = startedAfterOthers(state);
+  const graceMs = Math.min(fencingGraceMs(cib.configuration), defaultGraceMs);
   const found = new Map<string, TrackedAddress>();
   for (const instance of state.instances) {
     if (instance.kind !== 'primitive' || !isAddressAgent(instance.agent)) continue;
@@ -42,6 +53,7 @@ export function trackedAddresses(cib: Cib, self: string, present: Present): read
       routed: nic === '' ? parameters.get('ip') : undefined,
       hasPredecessor: hasPredecessor(instance, ordered),
       isManaged: instance.isManaged,
+      toleratedMs: mustRunOnce(instance.recoveryClass) ? graceMs : 0,
       ...(!isCloned(instance) && { guarded: guardedBy(parameters) }),
     });
   }

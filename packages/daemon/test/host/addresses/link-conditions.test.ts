@@ -10,7 +10,14 @@ function machine(address: Partial<TrackedAddress>) {
     problemOf: (name) => (kernel.links[name] === undefined ? undefined : { kind: kernel.links[name], interface: name }),
     routeTo: () => kernel.route,
   });
-  const tracked = { resource: 'ip', interfaces: [], routed: undefined, hasPredecessor: false, isManaged: true };
+  const tracked = {
+    resource: 'ip',
+    interfaces: [],
+    routed: undefined,
+    hasPredecessor: false,
+    isManaged: true,
+    toleratedMs: 0,
+  };
   const check = (now: number) => {
     const { problems, ...rest } = conditions.check([{ ...tracked, ...address }], now);
     return { problem: problems.get('ip'), ...rest };
@@ -50,4 +57,36 @@ test('without nic, the interface is remembered when only the default route is le
   kernel.route = { interface: 'bond0', isDirect: true };
   check(20);
   expect(check(20 + linkUpDelayMs)).toEqual({ recovered: ['ip'] });
+});
+
+test('a short loss of carrier is tolerated, but only on a link that has worked', () => {
+  const { kernel, check } = machine({ interfaces: ['eth0'], toleratedMs: 3000 });
+  kernel.links = { eth0: 'no-carrier' };
+  expect(check(0).problem).toBeDefined();
+  kernel.links = {};
+  check(10);
+  check(10 + linkUpDelayMs);
+  for (const at of [10_000, 15_000]) {
+    kernel.links = { eth0: 'no-carrier' };
+    expect(check(at)).toEqual({ recovered: [], recheckAt: at + 3000 });
+    expect(check(at + 2900).problem).toBeUndefined();
+    kernel.links = {};
+    expect([2950, 3500, 3950].map((ms) => check(at + ms).problem)).toEqual([undefined, undefined, undefined]);
+  }
+  kernel.links = { eth0: 'no-carrier' };
+  check(20_000);
+  expect(check(23_000).problem).toEqual({ kind: 'no-carrier', interface: 'eth0' });
+});
+
+test('the losses of a flapping link add up', () => {
+  const { kernel, check } = machine({ interfaces: ['eth0'], toleratedMs: 3000 });
+  check(0);
+  const problems = [1000, 3000, 5000].map((at) => {
+    kernel.links = { eth0: 'no-carrier' };
+    const { problem } = check(at);
+    kernel.links = {};
+    check(at + 1900);
+    return problem?.kind;
+  });
+  expect(problems).toEqual([undefined, undefined, 'no-carrier']);
 });
