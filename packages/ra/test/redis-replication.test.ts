@@ -72,6 +72,16 @@ describe('without a primary', () => {
     ['waits for a peer to load', {}, { 'db-position@a': 'loading' }, /^-INFINITY catching-up: waiting for a to load/u],
     ['waits for a stopped peer', {}, {}, /^-INFINITY broken: waiting for a.* b set db-data-status FORCED$/u],
     [
+      'is stale beside a current replica',
+      {},
+      {
+        [record]: 'term=2 offset=100 in-sync=c,a ids=new,old',
+        'db-position@a': '2 200 memory',
+        'replication-db@a': 'in-sync',
+      },
+      /^-INFINITY broken: it was not in sync.*; a has the current data$/u,
+    ],
+    [
       'has lost writes',
       { master_repl_offset: 99 },
       { 'db-position@a': '2 9 snapshot' },

@@ -4,6 +4,7 @@ import { type Cib, parseReplication } from '@systole/cib';
 import { refusalOfBrokenPromotion, unfitTarget } from '@systole/diagnostics/questions/broken-promotions';
 import { plannedChanges } from '@systole/diagnostics/decision/plan';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
+import { noFacts } from '@systole/diagnostics/findings/facts';
 import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { awaitedReplica, replicasIn } from '@systole/diagnostics/findings/replicas';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
@@ -118,6 +119,19 @@ test('a missing primary is explained by its stale replicas, in one incident', ()
     next: expect.stringMatching(/^Bring back the former primary/) as string,
   });
   expect(others.flatMap(({ codes }) => codes)).toEqual(['node.offline']);
+});
+
+test.for([
+  ['role=Promoted', 'in-sync', 'it is banned from n1, and no other replica is in sync'],
+  ['', 'in-sync', 'it is banned from n1, and no other replica is in sync'],
+  ['role=Promoted', 'broken', 'no replica is in sync'],
+] as const)('a missing primary is explained by a ban (%j) on a node that is %s: %s', ([role, n1, reason]) => {
+  const cib = replicated({ n1, n2: 'broken', n3: 'catching-up' });
+  const report = statusOf(settled(edited(cib, [`configure location cli-ban-dbs-on-n1 dbs ${role} -inf: n1`]), present));
+  const facts = { ...noFacts, leftovers: [{ id: 'cli-ban-dbs-on-n1', resource: 'dbs', node: 'n1', isBan: true }] };
+  const [first] = incidentsOf({ ...report, troubles: collectFindings(report, present.now, facts) }, present.now, facts);
+  expect(first).toMatchObject({ title: 'dbs has no primary', reason });
+  expect(first?.next?.includes('systole resource clear dbs')).toBe(n1 === 'in-sync');
 });
 
 test.for([

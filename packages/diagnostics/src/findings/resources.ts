@@ -10,7 +10,7 @@ import type { FindingFacts } from './facts.ts';
 import { healthCheckFinding } from './health-checks.ts';
 import { awaitedDataNode } from './local-data.ts';
 import { groupNames } from './names.ts';
-import { stalePromotionAdvice, staleReplicas } from './replicas.ts';
+import { isOutOfSync, stalePromotionAdvice, staleReplicas } from './replicas.ts';
 import { requestedBy } from './requested-by.ts';
 import { isFailureIgnored, isSteady } from './running.ts';
 
@@ -44,7 +44,7 @@ export function resourceFindings(report: StatusReport, facts: FindingFacts): rea
     }),
     ...degradedFindings(report),
     ...unplacedFindings(report, facts),
-    ...unpromotedFindings(report),
+    ...unpromotedFindings(report, facts),
     ...unmanagedNotes(report, facts),
   ];
 }
@@ -291,15 +291,35 @@ const timeRuleNotes = (stopped: readonly ResourceRow[]): readonly StatusFinding[
     return { code: 'resource.outsideTimeRule', level: 'note', text, about: {}, cures: [] };
   });
 
+/** The bans on online nodes that may have current data, if they leave only stale replicas to promote. */
+function bansOfCurrentData(
+  { nodes }: StatusReport,
+  { leftovers }: FindingFacts,
+  ids: readonly string[],
+  rows: readonly ResourceRow[],
+): FindingFacts['leftovers'] {
+  const { stale = [], current = [] } = Object.groupBy(rows.filter(isKnownToRun), (row) =>
+    isOutOfSync(row) ? 'stale' : 'current',
+  );
+  const bans = leftovers.filter(
+    ({ isBan, resource, node = '' }) =>
+      isBan &&
+      ids.includes(resource) &&
+      nodes.some(({ name, state }) => name === node && state === 'online') &&
+      !stale.some((row) => row.nodes.includes(node)),
+  );
+  return current.every((row) => bans.some(({ node = '' }) => row.nodes.includes(node))) ? bans : [];
+}
+
 /** While the cluster is busy, a promotion may be about to begin. */
-function unpromotedFindings(report: StatusReport): readonly StatusFinding[] {
+function unpromotedFindings(report: StatusReport, facts: FindingFacts): readonly StatusFinding[] {
   if (!isSteady(report) || !report.quorate) return [];
   const services = [...servicesOf(report).values()].filter(
     ({ name, state }) => state === 'no-primary' && !aboutToStart(report).includes(name),
   );
   return [...Map.groupBy(services, ({ name, rows }) => rows[0]?.within ?? name)].map(([clone, members]) => {
     const stale = members.flatMap(({ name, rows }) => staleReplicas(rows, name));
-    return {
+    const finding: StatusFinding = {
       code: 'resource.unpromoted',
       level: 'error',
       text:
@@ -311,6 +331,22 @@ function unpromotedFindings(report: StatusReport): readonly StatusFinding[] {
         : { advice: `for details: ${sh`systole explain ${clone}`}` }),
       about: { resource: clone },
       cures: [],
+    };
+    const ids = [clone, ...members.map(({ name }) => name)];
+    const bans = bansOfCurrentData(
+      report,
+      facts,
+      ids,
+      members.flatMap(({ rows }) => rows),
+    );
+    if (bans[0] === undefined) return finding;
+    const { resource } = bans[0];
+    const nodes = listed(bans.flatMap((ban) => (ban.resource === resource ? (ban.node ?? []) : [])));
+    return {
+      ...finding,
+      cause: `it is banned from ${nodes}, and no other replica is in sync`,
+      advice: `remove the ban: ${sh`systole resource clear ${resource}`}`,
+      cures: [removeConstraint('ban', resource)],
     };
   });
 }

@@ -181,7 +181,12 @@ vote() {
 			report_replication catching-up '' "$objection. If fewer nodes run Redis, set clone-max. To use this server's data, run: $override"
 			;;
 		'it was not in sync'* | 'it has restarted'* | waiting*)
-			report_replication broken '' "$objection; if the newer data is permanently lost, run: $override"
+			current_node=$(replicas_in_sync | head -n 1)
+			if [ -n "$current_node" ]; then
+				report_replication broken '' "$objection; $current_node has the current data"
+			else
+				report_replication broken '' "$objection; if the newer data is permanently lost, run: $override"
+			fi
 			;;
 		*) report_replication catching-up '' "$objection" ;;
 		esac
