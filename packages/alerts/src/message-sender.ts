@@ -13,7 +13,7 @@ import { describeEvent } from './describe-event.ts';
 import { composeMessage } from './message-text.ts';
 import { problemOf } from './delivery-problem.ts';
 import { messageProgram } from './recipient-program.ts';
-import { isBuiltIn, keyOf, type Recipient, recipientsOf } from './recipients.ts';
+import { allRecipients, isBuiltIn, keyOf, type Recipient, recipientsOf } from './recipients.ts';
 import { DeliveredEvents } from './delivered-events.ts';
 import { isForBuiltInSenders, type NotifiableEvent } from './notifiable-event.ts';
 
@@ -183,7 +183,14 @@ export class MessageSender {
 
   #send(outbox: Outbox): void {
     const { options } = this.#context;
-    const { recipient, omittedCount } = outbox;
+    // The operator may have removed or corrected the recipient since the events were queued.
+    const recipient = allRecipients(options.cib().configuration, {
+      at: options.wallClock(),
+      timeZone: options.timeZone,
+    }).find((one) => keyOf(one) === keyOf(outbox.recipient) && isBuiltIn(one));
+    if (recipient === undefined) return void this.#outboxes.delete(keyOf(outbox.recipient));
+    const { omittedCount } = outbox;
+    outbox.recipient = recipient;
     const events = outbox.pending.filter(this.#isOurs).map(({ event }) => event);
     this.#count += 1;
     const process = `alert-message/${this.#count}/${recipient.alert}`;

@@ -38,6 +38,7 @@ class Members {
   now = 0;
   hasQuorum = true;
   isShared = true;
+  cib = { ...emptyCib, configuration: { ...emptyCib.configuration, alerts: [chat] } };
   readonly sent: Sent[] = [];
   readonly reports: string[] = [];
   readonly leaving = new Set<string>();
@@ -118,7 +119,6 @@ class Members {
 
   #started(name: string): Member {
     const incarnation = this.#view;
-    const cib = { ...emptyCib, configuration: { ...emptyCib.configuration, alerts: [chat] } };
     const alerts = new Alerts({
       self: name,
       incarnation,
@@ -126,7 +126,7 @@ class Members {
       timeZone: 'UTC',
       places: { node: 'node', alertSender: 'send.js' },
       wallClock: () => epoch(Date.parse('2026-03-01T09:00:00Z')),
-      cib: () => cib,
+      cib: () => this.cib,
       isDc: () => false,
       hasQuorum: () => this.hasQuorum,
       isLeaving: () => this.leaving.has(name),
@@ -282,6 +282,19 @@ describe('a receiver that does not respond', () => {
       'n1 alert.failed: alert chat to https://chat.example.com/… failed to deliver an event, next attempt in 5 s: the program exited with code 1 (connect ECONNREFUSED)',
       'n1 alert.failed: alert chat to https://chat.example.com/… failed to deliver an event, next attempt in 30 s: the program exited with code 1 (connect ECONNREFUSED)',
     ]);
+  });
+
+  test('gets nothing from any member once it has been deleted', () => {
+    const members = new Members('n1', 'n2');
+    members.dead.add('n1');
+    members.ended('web', 'n1');
+    members.wait(6000);
+    members.cib = { ...members.cib, configuration: { ...members.cib.configuration, alerts: [] } };
+    members.dead.clear();
+    members.wait(60_000);
+    members.crash('n1');
+    members.wait(60_000);
+    expect(members.texts).toEqual([]);
   });
 
   test('is not retried before its Retry-After', () => {

@@ -121,20 +121,13 @@ export const clusterOptionEffects: Effects = {
     made.configure(`${property(setting)}\nprimitive power stonith:fence_test params pcmk_action_limit=-1`);
     return overlap(made.powerOff('n4').powerOff('n5').run(4000).callsOf('reboot'));
   }),
-  'priority-fencing-delay': effect('3s', 4, 7, (setting) => {
+  'priority-fencing-delay': effect('3s', ['n2', 'n3'], ['n2'], (setting) => {
     const made = cluster(`${property(setting)}\n${web('meta priority=10')}`)
       .shutDown('n1')
       .run(1000);
     made.configure('property no-quorum-policy=ignore');
-    const since = made.now;
-    return secondsUntil(
-      made
-        .isolate('n3')
-        .run(9000)
-        .callsOf('reboot')
-        .filter(({ subject }) => subject === 'n3'),
-      since - 500,
-    );
+    const fenced = made.isolate('n3').run(12_000).callsOf('reboot');
+    return fenced.map(({ subject }) => subject).toSorted();
   }),
   'startup-fencing': effect('false', 'late', 'never', coldStart),
   'dc-deadtime': effect('5s', 'late', 'early', coldStart),

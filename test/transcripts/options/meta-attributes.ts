@@ -324,7 +324,8 @@ export const operationEffects: Effects = {
   'on-fail': effect('fence', [], ['reboot n3'], (setting) =>
     fencings(afterFailure(monitored(`interval=1s ${setting}`))),
   ),
-  role: effect('Stopped', ['n3'], ['n1', 'n2'], (setting) =>
+  // The active node keeps its implied monitor.
+  role: effect('Stopped', ['n3'], ['n1', 'n2', 'n3'], (setting) =>
     monitored(`interval=10s ${setting}`)
       .callsOf('monitor', 'web')
       .map(({ node }) => node)
