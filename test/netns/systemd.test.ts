@@ -97,6 +97,13 @@ describe('with a real systemd', skipIf(reason), () => {
         '0',
       ],
       'a job without its timer: probe, stop, probe': '0 0, 0 0, 7 0',
+      'a job in two steps: stop, done, its database': ['0 0', true, 'active'],
+      'a timer with a target: stop, its steps, a shared unit': [
+        expect.stringMatching(/^0 0 forced stop: the job \S*step\.service had not finished/) as string,
+        '0',
+        '0',
+        'activating',
+      ],
       'a path: stop, its service': ['0 0', 'inactive'],
       'a worker that exits with 0: monitor, stop, state': [0, '0 0', 'dead'],
       'a worker that exits with 75: monitor, stop, state': [0, '0 0', expect.stringMatching(/^(?:dead|failed)$/)],

@@ -149,9 +149,10 @@ allow_starts() {
 	done
 }
 
+# refuse_starts UNIT…
 refuse_starts() {
 	[ -d $locks ] || return 0
-	for one in $owned $triggered; do
+	for one; do
 		[ ! -e "/etc/systemd/system/$one.d/$guard" ] || true >"$locks/$one"
 	done
 }

@@ -43,6 +43,7 @@ properties=ActiveState,SubState,LoadState,Description,DropInPaths,NeedDaemonRelo
 properties=$properties,Job,Type,RemainAfterExit,MainPID,Restart,KillMode,ControlGroup,ConditionResult,ConditionTimestampMonotonic
 properties=$properties,ConsistsOf,BoundBy,Wants,Requires,BindsTo,TriggeredBy
 properties=$properties,ExecMainCode,ExecMainExitTimestampMonotonic,ActiveExitTimestampMonotonic
+properties=$properties,OnSuccess,OnSuccessOf,WantedBy,RequiredBy,UpheldBy
 properties=$properties,Triggers,NRestarts,RestartUSec,TimeoutStartUSec,TimeoutStopUSec
 
 # Sets a variable for each of the properties. `active` is empty if systemd did not respond in time.
@@ -51,7 +52,7 @@ ask() {
 		active='' sub_state='' load='' description='' drop_ins='' is_stale='' result='' main_status='' started=''
 		job='' type='' remains='' main_pid='' restart='' kill_mode='' cgroup='' condition='' condition_checked=''
 		consists_of='' bound_by='' pulls_in='' triggers='' main_code='' main_exit_us=0 active_exit_us=0
-		targets='' restarts=0 restart_delay='' start_timeout='' stop_timeout=''
+		targets='' restarts=0 restart_delay='' start_timeout='' stop_timeout='' successors='' wanted_by=''
 		answer=$(TZ=UTC systemctl show --property=$properties -- "$unit" 2>&1)
 		# In a list, a name that contains an escape sequence is quoted.
 		case $answer in *\\\\x*) answer=$(printf '%s\n' "$answer" | sed '/^Description=/!{s/"//g; s/\\\\/\\/g;}') ;; esac
@@ -81,6 +82,8 @@ ask() {
 			ConsistsOf) consists_of=$value ;;
 			BoundBy) bound_by=$value ;;
 			Wants | Requires | BindsTo) pulls_in="$pulls_in $value" ;;
+			WantedBy | RequiredBy | UpheldBy | OnSuccessOf) wanted_by="$wanted_by $value" ;;
+			OnSuccess) successors=$value ;;
 			TriggeredBy) triggers=$value ;;
 			Triggers) targets=$value ;;
 			NRestarts) restarts=$value ;;
@@ -187,16 +190,53 @@ find_parts() {
 	! is_launcher || owned="$unit $parts"
 }
 
-# find_triggered UNIT…: sets `triggered` to what the unit and these others start as timers, sockets or paths.
+# Prints what the unit pulls in or starts after its success, if it may be a step of a job.
+list_next() {
+	for next in $pulls_in $successors; do
+		case $next in *.service | *.target) printf '%s ' "$next" ;; esac
+	done
+}
+
+# add_steps UNIT…: adds the steps of these triggered units to `triggered`. Only units that nothing else uses are inspected further.
+add_steps() {
+	inside="$unit $triggered" direct='' queue=''
+	for one; do
+		listed=$(unit=$one && ask && list_next)
+		queue="$queue $listed"
+		[ "${one##*.}" != target ] || direct="$direct $listed"
+	done
+	# shellcheck disable=SC2086 # a list of units
+	set -- $queue
+	while [ $# -gt 0 ]; do
+		one=$1
+		shift
+		if contains "$inside" "$one" || [ -e "$units/$one.d/$first.conf" ]; then continue; fi
+		# A step that several others use is queued by each, and accepted after the last.
+		listed=$(
+			unit=$one && ask
+			for user in $wanted_by $bound_by $triggers; do contains "$inside" "$user" || exit; done
+			[ "${one##*.}" = target ] || is_job_step "$type" "$remains" "$restart" "$(contains "$direct" "$one" && echo yes)" || exit
+			list_next
+		) || continue
+		inside="$inside $one"
+		[ "${one##*.}" = target ] || triggered="$triggered $one" steps="$steps $one"
+		# shellcheck disable=SC2086 # a list of units
+		set -- "$@" $listed
+	done
+}
+
+# find_triggered UNIT…: sets `triggered` to what the unit and these others start as timers, sockets or paths, including its `steps`.
 # A unit that the cluster has started is a resource of its own.
 find_triggered() {
-	triggered='' candidates=$targets
+	triggered='' steps='' candidates=$targets
 	for one; do
 		case $one in *.timer | *.socket | *.path) candidates="$candidates $(unit=$one && ask && printf '%s' "$targets")" ;; esac
 	done
 	for one in $candidates; do
 		contains "$unit $* $triggered" "$one" || [ -e "$units/$one.d/$first.conf" ] || triggered="$triggered $one"
 	done
+	# shellcheck disable=SC2086 # a list of units
+	add_steps $triggered
 }
 
 # Sets `followers` to the units that must stop with this one: the triggered ones, and those that systemd stops with either.

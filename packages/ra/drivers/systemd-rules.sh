@@ -9,6 +9,12 @@ has_finished() {
 	[ "$3:$4" = success:1:0 ] && { [ "$6" = 0 ] || [ "$6" -ge "$5" ]; }
 }
 
+# is_job_step TYPE REMAIN_AFTER_EXIT RESTART IS_IN_TARGET: whether a service that a job pulls in does part of its work, and is not a
+# server or a preparation that the job needs. A triggered target does no work itself, so its plain services count too.
+is_job_step() {
+	case $1:$2:$3:$4 in oneshot:no:* | simple:no:no:yes | exec:no:no:yes) ;; *) return 1 ;; esac
+}
+
 # restart_setting RESTART: prints the Restart= that a unit gets while the cluster runs it. Only a clean exit is left to systemd.
 restart_setting() {
 	case $1 in always | on-success) echo on-success ;; *) echo no ;; esac

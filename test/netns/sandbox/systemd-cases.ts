@@ -69,6 +69,14 @@ ExecStop=/bin/sleep 1
   'deaf.service': `[Service]\nTimeoutStopSec=1\nExecStart=/bin/sh -c 'trap "" TERM; sleep infinity'\n`,
   'job@.timer': '[Timer]\nOnActiveSec=0\nAccuracySec=1ms\n',
   'job@.service': `[Service]\nType=oneshot\nExecStart=/bin/sh -c 'until [ -e /run/job-%i ]; do sleep 0.1; done; touch /run/job-%i.done'\n`,
+  'chain.timer': '[Timer]\nOnActiveSec=0\nAccuracySec=1ms\n',
+  'chain.service':
+    '[Unit]\nRequires=job@dump.service database.service\nAfter=job@dump.service\n[Service]\nType=oneshot\nExecStart=/bin/touch /run/uploaded\n',
+  'database.service': '[Service]\nExecStart=/bin/sleep infinity\n',
+  'night.timer': '[Timer]\nOnActiveSec=0\nAccuracySec=1ms\nUnit=night.target\n',
+  'night.target': '[Unit]\nWants=job@step.service plain-step.service job@common.service\n',
+  'plain-step.service': '[Service]\nExecStart=/bin/sleep infinity\n',
+  'other-user.service': '[Unit]\nWants=job@common.service\n[Service]\nExecStart=/bin/sleep infinity\n',
   'inbox.path': '[Path]\nPathExists=/run\n',
   'inbox.service': '[Service]\nExecStart=/bin/sleep infinity\n',
   'batch.service': `[Service]\nRestart=always\nRestartForceExitStatus=75\nRestartSec=1h\nExecStart=/bin/sh -c 'until [ -s /run/batch ]; do sleep 0.1; done; exit $$(cat /run/batch)'\n`,
@@ -331,6 +339,26 @@ async function unitCases(): Promise<void> {
     'a job without its timer: probe, stop, probe',
     await results('systemd:job@long.timer', 'monitor', 'stop', 'monitor'),
   );
+  await results('systemd:chain.timer', 'start');
+  await reaches('job@dump', 'ActiveState', 'activating');
+  const stoppingChain = outcome('systemd:chain.timer', 'stop', 60_000);
+  await reaches('chain.timer', 'ActiveState', 'inactive');
+  writeFileSync('/run/job-dump', '');
+  found('a job in two steps: stop, done, its database', [
+    await stoppingChain,
+    existsSync('/run/uploaded'),
+    await show('database', 'ActiveState'),
+  ]);
+  await run(['systemctl', 'start', 'other-user']);
+  await results('systemd:night.timer', 'start');
+  await reaches('job@step', 'ActiveState', 'activating');
+  found('a timer with a target: stop, its steps, a shared unit', [
+    await outcome('systemd:night.timer', 'stop', 16_000),
+    await show('job@step', 'MainPID'),
+    await show('plain-step', 'MainPID'),
+    await show('job@common', 'ActiveState'),
+  ]);
+  await run(['systemctl', 'stop', 'other-user', 'job@common', 'database']);
   await results('systemd:inbox.path', 'start');
   await reaches('inbox', 'ActiveState', 'active');
   found('a path: stop, its service', [
