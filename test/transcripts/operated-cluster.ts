@@ -36,13 +36,16 @@ export class OperatedCluster {
   constructor() {
     const { nodes, running } = this;
     nodes.startedAt = Date.now();
+    const promoted = new Set<string>();
     nodes.runAgent = (node, action, instance) => {
       const service = `${instance.replace(/:\d+$/, '')} on ${node}`;
-      if (action === 'monitor') return running.has(service) ? 0 : 7;
+      if (action === 'monitor') return running.has(service) ? (promoted.has(service) ? 8 : 0) : 7;
       this.actions.push(`${action} ${service}`);
       if (action === 'start' && this.failsToStart(instance, node)) return 1;
       if (action === 'start') running.add(service);
       if (action === 'stop') running.delete(service);
+      if (action === 'promote') promoted.add(service);
+      if (['start', 'demote', 'stop'].includes(action)) promoted.delete(service);
       return 0;
     };
     const { backend: template, events } = new OneNode();
