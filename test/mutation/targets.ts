@@ -51,6 +51,7 @@ export const targets: readonly Target[] = [
   ofPackage('te', 'crm'),
   { ...ofPackage('cli'), name: 'backup', files: ['packages/cli/src/commands/backup/**'] },
   { ...ofPackage('diagnostics'), name: 'history', files: ['packages/diagnostics/src/history/**'] },
+  { ...ofPackage('diagnostics'), name: 'outcome', files: ['packages/diagnostics/src/outcome/**'] },
   ...['pgsql', 'redis', 'vip', 'volume'].map(ofAgent),
   {
     name: 'drivers',
