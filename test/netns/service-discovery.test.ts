@@ -56,7 +56,7 @@ describe('service discovery', skipIf(tooSlow, notHere, needs('dpkg-deb', 'setpri
       .toMatch(/notes was not added: .*notes keeps data in \/var\/spool\/drafts/);
     const added = await must('n1', 'systole service add notes --unit recorder --local-data');
     expect(added).toMatch(/will not be compared: \/etc\/notes\/node\.key\./);
-    expect(added).toContain('only on n1, which has its data');
+    expect(added).toContain('only on n1, with the data that it finds there');
     await must('n1', 'systole resource meta notes delete data-storage');
     await expect
       .poll(() => run('n1', 'systole service show notes'), poll)

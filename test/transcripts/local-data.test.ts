@@ -111,3 +111,15 @@ test('a file that renames the service must keep its node', async () => {
   expect(await cluster.shell('apply -', file('wiki'))).toContain('wiki has its data on n2');
   expect(await cluster.shell('apply -', file('wiki', 'meta data-node=n2'))).toBeUndefined();
 });
+
+test('a service that is created again must use the node that last had its data', async () => {
+  const cluster = await withDataOnN2();
+  expect(await cluster.shell('--force --wait service abandon-data wiki n3')).toBeUndefined();
+  expect(await cluster.shell('--wait resource stop wiki')).toBeUndefined();
+  expect(await cluster.shell('--force --wait configure delete wiki server')).toBeUndefined();
+  expect(await cluster.shell('--force apply -', `${definition} meta data-node=n2`)).toContain(
+    'last had its data on n3',
+  );
+  expect(await cluster.shell('--wait apply -', `${definition} meta data-node=n3`)).toBeUndefined();
+  expect([...cluster.running]).toEqual(['server on n3']);
+});

@@ -78,3 +78,14 @@ alert mail /bin/true`),
   );
   expect([...resources, ...constraints, ...alerts, ...fencingLevels].map(({ id }) => id)).toEqual(['web', 'home']);
 });
+
+test('a backup from before access control was enabled does not turn it off', async () => {
+  const cluster = new OperatedCluster();
+  await restore(cluster, 'primitive web systemd:web');
+  const rules = 'role viewer read cib\nacl_target alice viewer\nproperty enable-acl=true';
+  expect(await cluster.shell('configure load update -', rules)).toBeUndefined();
+  expect(await restore(cluster, 'primitive shop systemd:shop', { flags: '--force' })).toBeUndefined();
+  expect(cluster.configuration).toContain('primitive shop');
+  expect(cluster.configuration).toContain('enable-acl=true');
+  expect(cluster.configuration).toContain('acl_target alice');
+});

@@ -11,6 +11,7 @@ import {
 import { sh } from '@systole/kernel';
 import { identityOf } from '@systole/language/edits/renamed-resources';
 import { error, suspicious, type Violation } from './lint/violation.ts';
+import type { ChangeSource } from './volumes.ts';
 
 const storagesOf = (top: Resource, { resourceDefaults }: Configuration): readonly string[] =>
   [...resourcesWithin(top).map(({ meta }) => meta), resourceDefaults].flatMap(
@@ -54,4 +55,42 @@ export function dataNodeViolations(before: Configuration, after: Configuration):
         )
       : [];
   });
+}
+
+/** A service that is removed and created again belongs where it last had its data, as long as that node is in the cluster. */
+export function revivedDataNodes(
+  before: Configuration,
+  after: Configuration,
+  { origin, earlier = () => [] }: ChangeSource,
+): readonly Violation[] {
+  const wanted = dataNodesOf(after);
+  const existing = new Set(allPrimitives(before.resources).map(({ id }) => id));
+  const added = allPrimitives(after.resources).filter(({ id }) => wanted.has(id) && !existing.has(id));
+  const violations = new Map<string, Violation>();
+  for (const one of added) {
+    const { service = '', node } = wanted.get(one.id) ?? {};
+    const home = lastDataNode(one, earlier());
+    if (home === undefined || home === node || !after.nodes.some(({ name }) => name === home)) continue;
+    const text = `${service} last had its data on ${home}, and this change would run it on ${node} without that data`;
+    const add = `${sh`systole service add ${service}`} … ${sh`--local-data --data-from ${home}`}`;
+    violations.set(
+      service,
+      // A restore is always forced, so only the command that names the node can override this.
+      origin.type === 'service'
+        ? suspicious(service, text, `use ${sh`--data-from ${home}`}, or give that data up with --force`)
+        : error(service, text, `write "meta data-node=${home}", or first add it again: ${add}`),
+    );
+  }
+  return [...violations.values()];
+}
+
+function lastDataNode(primitive: Primitive, history: Iterable<Configuration>): string | undefined {
+  const identity = identityOf(primitive);
+  for (const configuration of history) {
+    const same = allPrimitives(configuration.resources).find((one) =>
+      identity === undefined ? one.id === primitive.id : identityOf(one) === identity,
+    );
+    if (same !== undefined) return dataNodesOf(configuration).get(same.id)?.node;
+  }
+  return undefined;
 }

@@ -29,7 +29,7 @@ function describePlacement(
     ];
   const at = ips === '' ? '' : ` at ${ips}`;
   if (dataNode !== undefined)
-    return [`run ${what}${at} only on ${dataNode}, which has its data, and restart it if it fails`];
+    return [`run ${what}${at} only on ${dataNode}, with the data that it finds there, and restart it if it fails`];
   const where = second === undefined ? `on ${first ?? 'one node'}` : `on one of ${nodes.join(', ')}`;
   const recovery =
     second === undefined ? 'restart it if it fails' : 'restart it or move it to another node if it fails';

@@ -21,7 +21,7 @@ import { secretsDirectory } from '../../host/secret-files.ts';
 import { present } from '../../host/time-zone.ts';
 import { checkNodeFile } from '../cluster/check-node-file.ts';
 import { remainingSteps } from '../cluster/cluster-settings.ts';
-import { configurationAfter } from '../cib/import.ts';
+import { configurationAfter, withLiveProtections } from '../cib/import.ts';
 import { type ArchivedEntry, type Backup, type Ownership, unpackBackup } from './archive.ts';
 import { refuseBesideOldCluster } from './old-cluster.ts';
 import { restoreOwnership } from './ownership.ts';
@@ -200,7 +200,8 @@ async function restoreConfiguration(
   const nodes = cib.configuration.nodes.filter(({ name, type }) => type === 'remote' || isKnown(name));
   for (const { name } of cib.configuration.nodes.filter((one) => !nodes.includes(one)))
     context.remark(`warning: ${name} is in the backup, but is not a node now; to add it: systole cluster add ${name}`);
-  const after = await configurationAfter(context, { ...cib, configuration: { ...cib.configuration, nodes } });
+  const given = { ...cib, configuration: { ...cib.configuration, nodes } };
+  const after = await configurationAfter(context, isRebuilt ? given : await withLiveProtections(context, given));
   if (after === undefined) return;
   const isSame = isEqual(after.live.configuration as unknown as Json, after.cib.configuration as unknown as Json);
   if (!isSame && !isDryRun && after.live.configuration.resources.length > 0) {

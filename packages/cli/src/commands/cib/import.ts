@@ -65,8 +65,8 @@ export function readXml(context: Context, file: string, text: string): Cib {
   return cib;
 }
 
-/** The imported resources keep Pacemaker's handling of failures, so the live resource defaults are not among the protections. */
-async function withLiveProtections(context: Context, cib: Cib): Promise<Cib> {
+/** The resources keep the file's handling of failures, so the live resource defaults are not among the protections. */
+export async function withLiveProtections(context: Context, cib: Cib): Promise<Cib> {
   const live = fromConfiguration({ ...(await context.client.cib()).configuration, resourceDefaults: [] });
   const { items, kept } = withProtections(live, fromConfiguration(cib.configuration));
   if (kept.length === 0) return cib;
