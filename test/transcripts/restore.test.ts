@@ -89,3 +89,11 @@ test('a backup from before access control was enabled does not turn it off', asy
   expect(cluster.configuration).toContain('enable-acl=true');
   expect(cluster.configuration).toContain('acl_target alice');
 });
+
+test("a rebuilt cluster does not trust the backup's record of which Redis is the newest", async () => {
+  const cluster = new OperatedCluster();
+  const record = 'property systole-replication: systole_db_REPL_INFO="term=2 in-sync=n1,n2" other=kept';
+  expect(await restore(cluster, `primitive web systemd:web\n${record}`)).toBeUndefined();
+  expect(cluster.configuration).toContain('other=kept');
+  expect(cluster.configuration).not.toContain('in-sync');
+});

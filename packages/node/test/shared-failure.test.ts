@@ -45,6 +45,7 @@ const histories = {
   restarting: [failure(2), stop],
   unhealthy: [failure(4000), record('last_0', 'start', 4, 3990, marked('unhealthy'))],
   stopped: [stop],
+  stopping: [start, monitor(12, marked('failing')), record('last_0', 'stop', 3, 1, { status: -1 })],
   failedLongAgo: [failure(4000), stop],
 };
 type State = keyof typeof histories;
@@ -86,6 +87,7 @@ test.for([
   [[], false],
   [['passing'], false],
   [['stopped'], false],
+  [['stopping'], false],
   [['failedLongAgo'], false],
   [['hung'], false],
   [['restarting', 'passing'], false],

@@ -33,6 +33,7 @@ describe('without a primary', () => {
     ],
     ['has restarted', {}, {}, '2 150 snapshot'],
     ['has data from before the cluster', unknownId, stored('new 300 1'), '0 151 snapshot'],
+    ['is in a rebuilt cluster', { ...unknownId, ...withAof }, stored('later 300 1'), '0 300 snapshot'],
     ['has lost its keys', { ...unknownId, ...withAof, ...empty }, stored('new 300 1'), '0 0 snapshot'],
     ['never had keys', { ...unknownId, ...withAof, ...empty }, stored('old 300 0'), '1 300 aof'],
     ['has a damaged position file', { ...unknownId, ...withAof }, stored('new x 1'), '0 151 snapshot'],

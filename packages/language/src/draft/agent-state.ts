@@ -76,6 +76,12 @@ const isAgentConstraint = (item: Item): item is ItemOf<'constraint'> =>
 
 const isVolumeRecord = ({ kind, id }: Item): boolean => kind === 'constraint' && isSoleCopyId(id);
 
+function withoutRedisRecords(item: Item): Item {
+  if (item.kind !== 'options') return item;
+  const pairs = item.value.pairs.filter(({ name = '' }) => !/^systole_.+_REPL_INFO$/.test(name));
+  return pairs.length === item.value.pairs.length ? item : { ...item, value: { ...item.value, pairs } };
+}
+
 const relevant = (whole: Configuration): Item[] => fromConfiguration({ ...whole, resources: [] });
 
 function writtenNames(before: Item | undefined, after: Item): readonly string[] {
@@ -168,8 +174,8 @@ function withClonesRenamed(live: readonly Item[], wanted: readonly Item[]): read
 }
 
 /**
- * Gives `wanted` the state of the agents in `stored`. A cluster without resources has none, and takes that of `wanted`. The record
- * of a volume is the exception: an old one could discard the newer copy, and without one DRBD compares the copies itself.
+ * Gives `wanted` the state of the agents in `stored`. A cluster without resources has none, and takes that of `wanted`. The records
+ * of a volume and of Redis are the exception: an old one could discard the newer copy, and without one the copies are compared.
  */
 export function withAgentState(
   stored: readonly Item[],
@@ -177,7 +183,8 @@ export function withAgentState(
   overrides = overridesIn(wanted, false),
 ): Merged {
   const [kept, ignored]: [string[], string[]] = [[], []];
-  if (!stored.some(isResource)) return { items: wanted.filter((item) => !isVolumeRecord(item)), kept, ignored };
+  if (!stored.some(isResource))
+    return { items: wanted.filter((item) => !isVolumeRecord(item)).map(withoutRedisRecords), kept, ignored };
   const live = withClonesRenamed(stored, wanted);
   const [present, given] = [byKey(live), byKey(wanted)];
   const protectedNames = (item: Item): readonly string[] => agentNamesOf(item).filter((name) => !overrides(item, name));

@@ -121,6 +121,10 @@ find_position() {
 	elif [ -n "$has_aof" ] && recall_position && term_of "$kept_id" && [ "$own_term" != 0 ] && { [ $keys != 0 ] || [ "$kept_keys" = 0 ]; }; then
 		find_appended
 		position="$own_term $((kept_offset + appended)) aof"
+	elif [ -n "$has_aof" ] && [ "$kept_id" != none ] && [ $keys != 0 ]; then
+		# A rebuilt cluster knows no terms, but offsets continue across promotions.
+		find_appended
+		position="0 $((kept_offset + appended)) snapshot"
 	else
 		# Data from before the cluster has an offset only if it was replicated.
 		position="0 $((keys == 0 ? 0 : offset + keys)) snapshot"
