@@ -67,15 +67,14 @@ test('with a remote node as the fourth machine, the fourth start waits five minu
   expect(times[3]).toBeGreaterThan(300);
 });
 
-test('the instances of a clone are not restarted endlessly either', () => {
+test('of a clone whose check fails everywhere, only one instance is restarted', () => {
   const down: Fault = {
     kind: 'agent',
     fault: { kind: 'fails', resource: 'web0-p', operation: 'health-check' },
     forMs: 600_000,
   };
   const { times } = startsIn(scenario(1, 620, [[10, down]], 'clone'));
-  expect(times.length).toBeGreaterThanOrEqual(3);
-  expect(times.length).toBeLessThanOrEqual(6);
+  expect(times).toHaveLength(1);
 });
 
 test('a node that failed before the service last worked is tried again', () => {

@@ -466,11 +466,12 @@ export class World {
    * simulated.
    */
   get unsharedLocks(): string | undefined {
-    // The operator unmounts before a shutdown, which a failed stop can then block if there is no fencing.
-    const isMounted = ({ id }: Machine): boolean =>
+    // The operator unmounts before a shutdown, which a failed stop can then block if there is no fencing. A mount that was
+    // already scheduled may follow.
+    const isMounted = (machine: Machine): boolean =>
       hasFileSystemResource(this.settings)
-        ? this.running(id).some(({ instance }) => isFileSystem(instance))
-        : this.#parts.daemons.of(id)?.isLeaving !== true;
+        ? this.running(machine.id).some(({ instance }) => isFileSystem(instance))
+        : this.#parts.daemons.of(machine.id)?.isLeaving !== true || this.#locks?.isMounted(machine) === true;
     return this.#locks?.missing(this.machines.filter(isMounted));
   }
 

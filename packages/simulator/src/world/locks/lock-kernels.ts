@@ -166,6 +166,10 @@ export class LockKernels {
     }
   }
 
+  isMounted(machine: Machine): boolean {
+    return this.#of(machine).started;
+  }
+
   /** Describes why these machines do not all share the locks; undefined if they do. */
   missing(machines: readonly Machine[]): string | undefined {
     const names = machines.map(({ name }) => name).toSorted();
