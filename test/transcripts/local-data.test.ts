@@ -123,3 +123,16 @@ test('a service that is created again must use the node that last had its data',
   expect(await cluster.shell('--wait apply -', `${definition} meta data-node=n3`)).toBeUndefined();
   expect([...cluster.running]).toEqual(['server on n3']);
 });
+
+test('neither an older file nor the history takes back the declaration of local data', async () => {
+  const cluster = new OperatedCluster();
+  const old = `${definition} meta data-storage=none`;
+  expect(await cluster.shell('--wait apply -', old)).toBeUndefined();
+  const { epoch } = cluster.nodes.node('n1').cib.version;
+  expect(
+    await cluster.shell('--wait apply -', `${definition} meta data-storage=local data-node=n2 note=x`),
+  ).toBeUndefined();
+  expect(await cluster.shell('apply -', old)).toContain('wiki has its data on n2');
+  expect(await cluster.shell(`--wait history restore ${epoch}`)).toBeUndefined();
+  expect(cluster.configuration).toMatch(/^(?=.*data-node=n2)(?=.*data-storage=local)(?!.*note=x)/su);
+});

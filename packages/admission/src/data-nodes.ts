@@ -39,11 +39,15 @@ export function dataNodeViolations(before: Configuration, after: Configuration):
       );
     if (nodes.length > 0) return [];
     const storages = storagesOf(top, after);
-    if (home !== undefined && !storages.some((one) => ['none', 'shared', 'replicated'].includes(one)))
+    // A file may correct what the cluster has found, but may be older than what the operator has declared.
+    const isReleased =
+      storages.some((one) => ['none', 'shared', 'replicated'].includes(one)) &&
+      !ids.some((id) => old.get(id)?.isDeclared === true);
+    if (home !== undefined && !isReleased)
       return suspicious(
         top.id,
         `${top.id} has its data on ${home}, and this change would let it start on another node without that data`,
-        `keep "meta data-node=${home}", or declare that it needs no local data: ${sh`systole service set ${top.id} --no-data`}`,
+        `keep "meta data-node=${home} data-storage=local", or declare that it needs no local data: ${sh`systole service set ${top.id} --no-data`}`,
       );
     // Each instance of a new clone has its own data.
     const isNew = top.kind !== 'clone' && top.kind !== 'bundle' && !ids.some((id) => existing.has(id));

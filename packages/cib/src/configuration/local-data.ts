@@ -19,6 +19,8 @@ export interface DataNode {
   /** The top-level resource. */
   readonly service: string;
   readonly node: string;
+  /** The operator has said that the data is local. Otherwise the cluster has found it. */
+  readonly isDeclared: boolean;
 }
 
 /** By primitive, the only node on which it may run. Each instance of a clone or bundle has its own data. */
@@ -30,7 +32,7 @@ export function dataNodesOf({ resources, resourceDefaults }: Configuration): Rea
     if (resource.kind === 'group') for (const member of resource.members) visit(member, service, meta);
     const node = meta.get('data-node');
     if (resource.kind === 'primitive' && node !== undefined && node !== '' && mayHaveLocalData(meta))
-      found.set(resource.id, { service, node });
+      found.set(resource.id, { service, node, isDeclared: meta.get('data-storage') === 'local' });
   };
   const defaults = unconditionalValues(resourceDefaults);
   for (const top of resources) visit(top, top.id, defaults);
@@ -46,18 +48,19 @@ export const dataNodeOf = (configuration: Configuration, service: string): strin
 /** Gives an earlier configuration the records of `live`, because going back to it does not bring the data back. */
 export function withLiveDataNodes(earlier: Configuration, live: Configuration): Configuration {
   const [homes, given] = [dataNodesOf(live), dataNodesOf(earlier)];
-  const bound = <R extends Resource>(resource: R, value: string | undefined): R => ({
+  const bound = <R extends Resource>(resource: R, home?: DataNode): R => ({
     ...resource,
-    meta: withAssignment(resource.meta, { name: 'data-node', value }),
+    meta: [
+      { name: 'data-node', value: home?.node },
+      { name: 'data-storage', value: home?.isDeclared === true ? 'local' : undefined },
+    ].reduce((sets, assignment) => withAssignment(sets, assignment), resource.meta),
   });
   const resources = earlier.resources.map((top): Resource => {
     const ids = allPrimitives([top]).map(({ id }) => id);
-    const [home] = ids.flatMap((id) => homes.get(id)?.node ?? []);
-    if (home === undefined || ids.some((id) => given.get(id)?.node === home)) return top;
+    const [home] = ids.flatMap((id) => homes.get(id) ?? []);
+    if (home === undefined || ids.some((id) => given.get(id)?.node === home.node)) return top;
     if (top.kind === 'primitive') return bound(top, home);
-    return top.kind === 'group'
-      ? { ...bound(top, home), members: top.members.map((one) => bound(one, undefined)) }
-      : top;
+    return top.kind === 'group' ? { ...bound(top, home), members: top.members.map((one) => bound(one)) } : top;
   });
   return resources.every((top, index) => top === earlier.resources[index]) ? earlier : { ...earlier, resources };
 }
