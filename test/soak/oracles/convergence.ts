@@ -61,7 +61,7 @@ async function readmit({ cluster, report }: Soak, statuses: readonly StatusRepor
 
 async function cleanUp(cluster: SoakCluster, { node, nodes, failures, procedure }: StatusReport): Promise<void> {
   if (procedure !== undefined) await cluster.shell(node, 'cluster', 'cancel');
-  const { members = [] } = await cluster.lab.ask<NetworkReport>(node, 'GET', routes.getNetwork.path);
+  const { members } = await cluster.lab.ask<NetworkReport>(node, 'GET', routes.getNetwork.path);
   for (const { name } of members.filter(({ votes }) => votes === 0))
     await cluster.shell(node, 'quorum', 'votes', `${name}=1`);
   for (const { name } of nodes.filter(({ standby }) => standby)) await cluster.shell(node, 'node', 'online', name);

@@ -82,7 +82,7 @@ async function volumeMoves(context: Context, link: number, addresses: Readonly<R
 
 export async function removeLink(context: Context, [word = '']: readonly string[]): Promise<void> {
   const link = readLink(word);
-  const { links, members = [] } = await context.client.getNetwork();
+  const { links, members } = await context.client.getNetwork();
   const ids = links.map(({ id }) => id);
   if (!ids.includes(link)) throw noLink(link, ids);
   const isOnlyOnLink = (address: string): boolean =>

@@ -22,7 +22,7 @@ export async function changeOnAllNodes(context: Context, change: NetworkChange, 
 }
 
 async function noteOfflineNodes(context: Context, change: NetworkChange): Promise<void> {
-  const { members = [] } = await context.client.getNetwork();
+  const { members } = await context.client.getNetwork();
   const added = change.type === 'addNode' ? change.name : undefined;
   const offline = members.filter(({ name, isOnline }) => !isOnline && name !== added).map(({ name }) => name);
   if (offline.length > 0)

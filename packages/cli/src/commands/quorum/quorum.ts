@@ -18,7 +18,7 @@ export async function status(context: Context): Promise<void> {
 
 /** Includes the nodes that are only in the configuration file, because a new cluster's CIB lists none until it has quorum. */
 async function missingNodes(context: Context, { nodes }: StatusReport): Promise<readonly string[]> {
-  const { members = [] } = await context.client.getNetwork();
+  const { members } = await context.client.getNetwork();
   const offline = nodes.filter(({ state }) => state !== 'online');
   return [...new Set([...offline, ...members.filter(({ isOnline }) => !isOnline)].map(({ name }) => name))];
 }
