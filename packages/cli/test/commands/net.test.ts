@@ -14,6 +14,7 @@ import { quietTerminal } from '../support.ts';
 const network = {
   links: [0, 2].map((id) => ({ id, mode: 'auto', priority: 0, mtu: 1500 })),
   linkMode: 'passive',
+  members: [],
   timing: { heartbeatMs: 50, suspectMs: 350, suspectMaxMs: 2000 },
 };
 const ring = (primary: number, more: Partial<KeyReport> = {}): KeyReport => ({
