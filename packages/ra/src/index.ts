@@ -5,6 +5,7 @@ export * from './compliance.ts';
 export * from './environment.ts';
 export * from './exit-code.ts';
 export * from './health-check.ts';
+export { checkExitCode } from '../checks/exit-codes.ts';
 export * from './lsb-info.ts';
 export * from './metadata.ts';
 export * from './places.ts';

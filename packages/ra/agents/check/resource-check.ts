@@ -6,8 +6,9 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { checkExitCode, HealthCheckJob } from '../../src/health-check.ts';
+import type { HealthCheckJob } from '../../src/health-check.ts';
 import { parseHealthCheck } from '../../checks/attribute.ts';
+import { checkExitCode } from '../../checks/exit-codes.ts';
 import { perform } from '../../checks/perform.ts';
 import { killPrograms, runProgram } from '../../checks/program.ts';
 import { timeoutIn } from '../../checks/reasons.ts';
@@ -15,14 +16,6 @@ import { bad, type CheckResult, good } from '../../checks/result.ts';
 import { isAwaitingSecondCopy, observeWritePause } from './write-pause.ts';
 import { type ActivitySample, isWorking, sampleActivity } from './activity.ts';
 
-const codes: typeof checkExitCode = {
-  failed: 100,
-  exited: 101,
-  confirmed: 102,
-  degraded: 103,
-  busy: 104,
-  restarting: 105,
-};
 /** The OCF exit codes of a running resource: plain or promoted, and their degraded forms. */
 const runningCodes: ReadonlySet<number> = new Set([0, 8, 190, 191]);
 /** How a command reports a problem that needs no recovery. The exit code alone is a failure, as every other one is. */
@@ -79,7 +72,7 @@ async function checkCommand(timeoutMs: number): Promise<CheckResult> {
     lastLine = '',
   } = await runProgram([...limit, '/bin/sh', '-c', 'eval "$_0"'], timeoutMs, environment);
   if (code === degradedReport.code && degradedReport.prefix.test(lastLine))
-    exit(codes.degraded, lastLine.replace(degradedReport.prefix, ''));
+    exit(checkExitCode.degraded, lastLine.replace(degradedReport.prefix, ''));
   return code === 0 ? good : bad(why);
 }
 
@@ -101,7 +94,7 @@ function exitUnlessRunning(): void {
   if (status === null || runningCodes.has(status)) return;
   writeFileSync(2, `${stderr}\n`);
   const reason = [...stderr.matchAll(/ocf-exit-reason:(.+)/gu)].at(-1)?.[1];
-  exit(codes.exited, `the service failed during startup${reason === undefined ? '' : `: ${reason}`}`);
+  exit(checkExitCode.exited, `the service failed during startup${reason === undefined ? '' : `: ${reason}`}`);
 }
 
 const hasTimedOut = ({ reason }: CheckResult): boolean => timeoutIn(reason) !== undefined;
@@ -138,16 +131,16 @@ async function checkOnce(): Promise<void> {
   const isTimeout = hasTimedOut(await first);
   const isUnanswered = isTimeout || (parsed.kind === 'command' && (await durationMs) >= ownTimeoutMinMs);
   const reason = explained(await first, timeoutMs);
-  if (isReloading()) exit(codes.degraded, `a reload is in progress: ${reason}`);
+  if (isReloading()) exit(checkExitCode.degraded, `a reload is in progress: ${reason}`);
   if (isUnanswered && isAwaitingSecondCopy())
-    exit(codes.degraded, `a strict volume is waiting for its second copy: ${reason}`);
+    exit(checkExitCode.degraded, `a strict volume is waiting for its second copy: ${reason}`);
   const mayRepeat = isUnanswered && performance.now() < writePauseMaxMs && leftMs() > pauseMaxMs;
   if (mayRepeat && (await (isTimeout ? wasWritePaused : observeWritePause(activityPeriodMs)))) return checkOnce();
   const isBusy = isUnanswered && (await isServiceWorking(isTimeout ? activity : undefined));
   markHung(job.confirmsHang === true && isTimeout && !isBusy);
-  if (isBusy) exit(codes.busy, reason);
-  if (await isRestarting()) exit(codes.restarting, reason);
-  exit(isSlow ? codes.confirmed : codes.failed, reason);
+  if (isBusy) exit(checkExitCode.busy, reason);
+  if (await isRestarting()) exit(checkExitCode.restarting, reason);
+  exit(isSlow ? checkExitCode.confirmed : checkExitCode.failed, reason);
 }
 
 async function waitUntilReady(): Promise<void> {
@@ -164,7 +157,7 @@ async function waitUntilReady(): Promise<void> {
       reason = explained(result, timeoutMs);
     exitUnlessRunning();
     const pauseMs = Math.min(pauseMaxMs, Math.max(pauseMinMs, performance.now() / 10));
-    if (leftMs() < 2 * pauseMs) exit(codes.failed, `${reason} ${limit}`);
+    if (leftMs() < 2 * pauseMs) exit(checkExitCode.failed, `${reason} ${limit}`);
     await sleep(pauseMs);
   }
 }
