@@ -20,15 +20,19 @@ const storagesOf = (top: Resource, { resourceDefaults }: Configuration): readonl
 
 export function dataNodeViolations(before: Configuration, after: Configuration): readonly Violation[] {
   const [old, wanted] = [dataNodesOf(before), dataNodesOf(after)];
-  const existing = new Set(allPrimitives(before.resources).map(({ id }) => id));
+  const earlier = allPrimitives(before.resources);
+  const existing = new Set(earlier.map(({ id }) => id));
   const kept = new Set(allPrimitives(after.resources).map(({ id }) => id));
   // A renamed resource still has the data of its predecessor.
-  const removed = allPrimitives(before.resources).filter(({ id }) => old.has(id) && !kept.has(id));
-  const homeOf = (one: Primitive): string | undefined =>
-    old.get(removed.find((gone) => (identityOf(gone) ?? gone.id) === identityOf(one))?.id ?? one.id)?.node;
+  const removed = earlier.filter(({ id }) => old.has(id) && !kept.has(id));
+  const homeOf = (one: Primitive): string | undefined => {
+    const predecessor = removed.find((gone) => identityOf(gone) !== undefined && identityOf(gone) === identityOf(one));
+    return old.get((predecessor ?? one).id)?.node;
+  };
   return after.resources.flatMap((top) => {
-    const ids = allPrimitives([top]).map(({ id }) => id);
-    const [home] = allPrimitives([top]).flatMap((one) => homeOf(one) ?? []);
+    const primitives = allPrimitives([top]);
+    const ids = primitives.map(({ id }) => id);
+    const [home] = primitives.flatMap((one) => homeOf(one) ?? []);
     const nodes = ids.flatMap((id) => wanted.get(id)?.node ?? []);
     const other = nodes.find((node) => node !== home);
     if (home !== undefined && other !== undefined)
@@ -68,6 +72,7 @@ export function revivedDataNodes(
   { origin, earlier = () => [] }: ChangeSource,
 ): readonly Violation[] {
   const wanted = dataNodesOf(after);
+  if (wanted.size === 0) return [];
   const existing = new Set(allPrimitives(before.resources).map(({ id }) => id));
   const added = allPrimitives(after.resources).filter(({ id }) => wanted.has(id) && !existing.has(id));
   const violations = new Map<string, Violation>();

@@ -8,7 +8,7 @@ import {
   isSoleCopyForced,
   type Origin,
   resourcesWithin,
-  servicesOfConfiguration,
+  serviceOfVolume,
   soleCopyId,
   soleCopyOf,
   type Volume,
@@ -32,7 +32,8 @@ export function volumeViolations(
   // A volume keeps its name when its service is renamed.
   const isOwn = (volume: Volume): boolean =>
     origin.type === 'service' &&
-    (volume.name === origin.service || [old, next].some((one) => serviceOf(one, volume)?.name === origin.service));
+    (volume.name === origin.service ||
+      [old, next].some((one) => serviceOfVolume(one, volume)?.name === origin.service));
   const guarded = (configuration: Configuration) => volumesOf(configuration).filter((volume) => !isOwn(volume));
   const [live, wanted] = [guarded(old), guarded(next)];
   const changed = live.flatMap((volume) => {
@@ -45,11 +46,8 @@ export function volumeViolations(
   return violations.length > 0 ? violations : wanted.flatMap((volume) => recordChange(old, next, volume, origin));
 }
 
-const serviceOf = (configuration: Configuration, { clone }: Volume) =>
-  servicesOfConfiguration(configuration).find(({ tops }) => tops.includes(clone));
-
 const serviceCommand = (configuration: Configuration, volume: Volume, verb: string): string =>
-  sh`systole service ${verb} ${serviceOf(configuration, volume)?.name ?? volume.name}`;
+  sh`systole service ${verb} ${serviceOfVolume(configuration, volume)?.name ?? volume.name}`;
 
 const deletion = (live: Configuration, volume: Volume): Violation =>
   error(
@@ -115,7 +113,7 @@ function separation(live: Configuration, next: Configuration, from: Volume, to: 
   const [before, after] = [usersOf(live, from), usersOf(next, to)];
   const lost = before.filter((id) => !after.includes(id));
   if (lost.length === 0) return [];
-  const servers = serviceOf(live, from)?.servers ?? [];
+  const servers = serviceOfVolume(live, from)?.servers ?? [];
   const exposed = allPrimitives(next.resources).filter(({ id }) => lost.includes(id) && servers.includes(id));
   if (after.length > 0 && exposed.length === 0) return [];
   return [

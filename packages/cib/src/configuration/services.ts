@@ -100,6 +100,9 @@ export function servicesOfConfiguration(configuration: Configuration): readonly 
   });
 }
 
+export const serviceOfVolume = (configuration: Configuration, { clone }: Volume): ServiceParts | undefined =>
+  servicesOfConfiguration(configuration).find(({ tops }) => tops.includes(clone));
+
 /** The role of one of a service's top-level resources. */
 export const roleInService = ({ name, addressTops }: ServiceParts, top: string): ServiceRole =>
   top === name ? 'main' : addressTops.includes(top) ? 'address' : 'volume';

@@ -13,7 +13,7 @@ import {
   parseDifferences,
   parseKeptBlocks,
   type Replication,
-  servicesOfConfiguration,
+  serviceOfVolume,
   unconditionalValues,
   type Volume,
   volumesOf,
@@ -66,8 +66,8 @@ const rolledBackCopyFindings = ({ configuration }: Pick<Cib, 'configuration'>): 
     }),
   );
 
-const serviceOf = (configuration: Configuration, { clone, name }: Volume): string =>
-  servicesOfConfiguration(configuration).find(({ tops }) => tops.includes(clone))?.name ?? name;
+const serviceOf = (configuration: Configuration, volume: Volume): string =>
+  serviceOfVolume(configuration, volume)?.name ?? volume.name;
 
 /** Both nodes may have found a difference, each as the primary. */
 function differenceFindings(configuration: Configuration, volume: Volume): readonly StatusFinding[] {

@@ -248,13 +248,16 @@ function withLiveValues(item: Item, live: Item | undefined, names: ReadonlySet<s
 export const ignoredText = (what: string): string =>
   `warning: ignored ${what}, which an agent or its hook maintains; to change it anyway, use systole configure edit`;
 
+const restorable = (earlier: Configuration, live: Configuration): Configuration =>
+  withLiveDataNodes(withoutTemporaryElements(earlier, live), live);
+
 /** An earlier or imported configuration as it may replace `live`. It does not begin its operations a second time. */
 export function replacementOf(
   live: Configuration,
   earlier: Configuration,
   overrides?: Overrides,
 ): { readonly configuration: Configuration; readonly ignored: readonly string[] } {
-  const wanted = withLiveDataNodes(withoutTemporaryElements(earlier, live), live);
+  const wanted = restorable(earlier, live);
   const { items, ignored } = withAgentState(fromConfiguration(live), fromConfiguration(wanted), overrides);
   return { configuration: { ...toConfiguration(items, wanted), resources: wanted.resources }, ignored };
 }
@@ -267,8 +270,7 @@ export function rolledBack(live: Configuration, earlier: Configuration, origins:
   const writes = origins.filter(mayWriteAgentState);
   // The service commands write the record of a volume too.
   const hasVolumes = [live, earlier].some((one) => volumesOf(one).length > 0);
-  if (writes.length === 0 && !hasVolumes)
-    return withCurrentUnreachableBans(withLiveDataNodes(withoutTemporaryElements(earlier, live), live), live);
+  if (writes.length === 0 && !hasVolumes) return withCurrentUnreachableBans(restorable(earlier, live), live);
   const isWritten = (name: string): boolean =>
     writes.some((origin) => origin.type !== 'attribute' || origin.name === name);
   const { configuration } = replacementOf(live, earlier, (_owner, name) => !isWritten(name));

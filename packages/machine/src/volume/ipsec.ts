@@ -1,9 +1,10 @@
 /** Tests whether the kernel and the network support the IPsec that the agent's `encryption.sh` sets up. */
 import { createSocket } from 'node:dgram';
-import { isIPv6, SocketAddress } from 'node:net';
+import { isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EspTest, StorageSurvey } from '@systole/api';
+import { isSameIp } from '@systole/services/definition/request';
 import { attempt, run } from './programs.ts';
 
 /** The kernel removes what an interrupted test has left. */
@@ -16,11 +17,8 @@ const algorithms = (key: string): string =>
 
 const xfrm = (command: string): string => run('ip', 'xfrm', ...command.split(' '));
 
-const canonical = (address: string): string =>
-  new SocketAddress({ address, family: isIPv6(address) ? 'ipv6' : 'ipv4' }).address;
-
 const isLocal = (address: string): boolean =>
-  Object.values(networkInterfaces()).some((all) => all?.some((one) => one.address === canonical(address)));
+  Object.values(networkInterfaces()).some((all) => all?.some((one) => isSameIp(one.address, address)));
 
 /** Adds a key in a network namespace that disappears with the command. */
 function findKernelProblem(): string | undefined {
