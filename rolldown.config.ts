@@ -36,7 +36,6 @@ const entries = {
  */
 const standalone = {
   'packages/machine/src/task': 'packages/machine/src/task.ts',
-  'packages/ra/agents/check/resource-check': 'packages/ra/agents/check/resource-check.ts',
   'packages/ra/agents/command/read-environment': 'packages/ra/agents/command/read-environment.ts',
   'packages/ra/agents/check/nfs-check': 'packages/ra/agents/check/nfs-check.ts',
   'packages/daemon/src/answers-process': 'packages/daemon/src/host/answers/answers-process.ts',
@@ -86,6 +85,7 @@ const copied = [
   'packages/ra/checks',
   'packages/ra/drivers',
   'packages/ra/helpers',
+  'packages/ra/resident/run',
   'packages/ra/templates',
   'packages/stonith/agents',
   'packages/daemon/container',
@@ -186,9 +186,16 @@ const nodeBuild = (input: Readonly<Record<string, string>>, plugins: readonly Pl
   },
 });
 
+/** One file, so that the process never loads a part of a newer release after a package upgrade. Modules are still evaluated on demand. */
+function residentBuild(): BuildOptions {
+  const build = nodeBuild({ 'packages/ra/resident/main': 'packages/ra/resident/main.ts' }, []);
+  return { ...build, output: { ...build.output, codeSplitting: false } };
+}
+
 const builds: readonly BuildOptions[] = [
   nodeBuild(entries, [assemble]),
   ...Object.entries(standalone).map(([path, source]) => nodeBuild({ [path]: source }, [])),
+  residentBuild(),
   ...shellBuilds(join(dist, shell), [stampVersion]),
   pageBuild(join(dist, 'packages/console/page')),
 ];

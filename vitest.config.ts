@@ -43,6 +43,7 @@ export const slow = [
   'packages/daemon/test/host/quorum-device/arbiter-service.test.ts',
   'packages/daemon/test/host/quorum-device/{check-witness,witness-transports}.test.ts',
   'packages/daemon/test/host/resource-watch.test.ts',
+  'packages/daemon/test/host/resources/resident.test.ts',
   'packages/daemon/test/host/self-fencing/**',
   'packages/daemon/test/http/many-readers.test.ts',
   'packages/daemon/test/http/pages.test.ts',

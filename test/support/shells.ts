@@ -1,13 +1,13 @@
 /** Copies of the bundled agents that run under a given shell, because `/bin/sh` differs between distributions. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, lstatSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, lstatSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { needs } from './needs.ts';
 import { filesBelow, root } from './repository.ts';
 
 export const shells = (['dash', 'bash', 'busybox'] as const).map((name) => ({ name, ...needs(name) }));
 
-const directories = ['ra/agents', 'ra/checks', 'ra/drivers', 'ra/helpers', 'stonith/agents'];
+const directories = ['ra/agents', 'ra/checks', 'ra/drivers', 'ra/helpers', 'ra/resident', 'stonith/agents'];
 
 /** The shell scripts of the agents and their helpers, relative to `packages`. Links to other programs are left out. */
 export const shellScripts = (): readonly string[] =>
@@ -26,6 +26,10 @@ export function installFor(shell: string, target: string): void {
   symlinkSync(join(root, 'packages/daemon'), join(target, 'daemon'));
   for (const directory of directories)
     cpSync(join(root, 'packages', directory), join(target, directory), { recursive: true, verbatimSymlinks: true });
+  // The TypeScript agents import other packages, which only the checkout can resolve.
+  const main = 'ra/resident/main.ts';
+  rmSync(join(target, main));
+  symlinkSync(join(root, 'packages', main), join(target, main));
   // Debian's static BusyBox prefers its own limited `ip` to PATH, unlike the builds that distributions use as /bin/sh.
   const ip = ['/usr/sbin/ip', '/sbin/ip'].find((path) => existsSync(path)) ?? 'ip';
   for (const path of shellScripts().map((script) => join(target, script))) {

@@ -142,6 +142,8 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'remote.unreached': 'A member cannot reach a remote node.',
   'reset.averted': 'The condition that would have reset this machine has ended.',
   'reset.expected': 'This machine is about to reset, usually because its watchdog is no longer fed.',
+  'resident.lost':
+    'The process `systole-agents` exited or hung. It is restarted, and the operations that it was running are repeated.',
   'resource.blocked': 'A resource was blocked instead of fencing another node, because fencing would not help.',
   'resource.failed': 'A resource operation failed.',
   'resource.found': 'A probe found a resource that was already active.',

@@ -2,6 +2,7 @@
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Check } from './check-line.ts';
+import { sharedLookup } from './lookup.ts';
 import { compilePattern } from './pattern.ts';
 import { timeoutReason } from './reasons.ts';
 import { bad, connectionFailure, good, tlsOptions, type CheckResult, type Target } from './result.ts';
@@ -102,13 +103,18 @@ const alwaysTls = new Set(['imaps', 'pops', 'ldaps']);
 
 function open(check: Check, target: Target, isConnected: () => void): Socket {
   const { from, tls } = check.options;
-  const where = { host: target.host, port: target.port, ...(from === undefined ? {} : { localAddress: from }) };
+  const where = {
+    host: target.host,
+    port: target.port,
+    lookup: sharedLookup,
+    ...(from === undefined ? {} : { localAddress: from }),
+  };
   if (tls !== 'yes' && !alwaysTls.has(check.kind)) return connectTcp(where, isConnected);
   return connectTls({ ...where, ...tlsOptions(check) }, isConnected);
 }
 
 /** Runs the protocol's steps. If no response is expected, connecting is enough. */
-export function converse(check: Check, target: Target): Promise<CheckResult> {
+export function converse(check: Check, target: Target, watch?: (socket: Socket) => void): Promise<CheckResult> {
   const steps = dialogue(check);
   return new Promise((resolve) => {
     let step = 0;
@@ -130,6 +136,7 @@ export function converse(check: Check, target: Target): Promise<CheckResult> {
     };
     const timer = setTimeout(() => done(bad(timeoutReason(check.timeoutMs))), check.timeoutMs);
     const socket = open(check, target, advance);
+    watch?.(socket);
     socket.setEncoding('latin1');
     socket.on('error', (error) => done(bad(connectionFailure(error))));
     socket.on('end', () => done(bad('the connection closed before the expected response')));

@@ -28,8 +28,8 @@ export function withDeadline<T>(key: string, timeoutMs: number, late: T, work: (
   });
 }
 
-/** Whether a member of a process group is in uninterruptible sleep, where it cannot be killed. */
-export function isGroupStuck(group: number): boolean {
+/** The members of a process group that are in uninterruptible sleep, where they cannot be killed. */
+export function stuckMembers(group: number): readonly number[] {
   const member = new RegExp(`\\) D \\d+ ${group} [^)]*$`, 'u');
   const isStuck = (pid: string): boolean => {
     try {
@@ -38,10 +38,12 @@ export function isGroupStuck(group: number): boolean {
       return false; // it has just exited
     }
   };
-  return readdirSync('/proc').some((name) => /^\d+$/u.test(name) && isStuck(name));
+  return readdirSync('/proc')
+    .filter((name) => /^\d+$/u.test(name) && isStuck(name))
+    .map(Number);
 }
 
 /** Resolves when no member of a killed process group is stuck any more. */
 export async function groupGone(group: number): Promise<void> {
-  while (isGroupStuck(group)) await sleep(pollMs);
+  while (stuckMembers(group).length > 0) await sleep(pollMs);
 }

@@ -7,6 +7,7 @@ import { connect as connectTcp, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Check } from './check-line.ts';
 import { type Head, joinChunks, readHead } from './http-response.ts';
+import { sharedLookup } from './lookup.ts';
 import { compilePattern } from './pattern.ts';
 import { timeoutReason } from './reasons.ts';
 import { bad, connectionFailure, good, tlsOptions, type CheckResult, type Target } from './result.ts';
@@ -29,12 +30,12 @@ const needsBody = (check: Check): boolean =>
   isKeepalived(check) || ['contains', 'lacks', 'md5'].some((name) => check.options[name] !== undefined);
 
 interface HttpClient {
-  readonly userAgent: string;
+  readonly userAgent?: string;
   /** Receives the socket before it has connected. */
-  readonly watch?: (socket: Socket) => void;
+  readonly watch?: ((socket: Socket) => void) | undefined;
 }
 
-function requestOf(check: Check, { host: address, port }: Target, { userAgent }: HttpClient): string {
+function requestOf(check: Check, { host: address, port }: Target, { userAgent = 'systole-ipvs' }: HttpClient): string {
   const { path = '/', method = 'GET', host, user, password = '', version } = check.options;
   const name = address.includes(':') ? `[${address}]` : address;
   const authority = port === (check.kind === 'https' ? 443 : 80) ? name : `${name}:${port}`;
@@ -50,7 +51,7 @@ function requestOf(check: Check, { host: address, port }: Target, { userAgent }:
 
 function open(check: Check, { host, port }: Target, receive: (text: string) => void): Socket {
   const { from: localAddress, host: name } = check.options;
-  const where = localAddress === undefined ? { host, port } : { host, port, localAddress };
+  const where = { host, port, lookup: sharedLookup, ...(localAddress !== undefined && { localAddress }) };
   if (check.kind === 'http') {
     const callback = (size: number): boolean => {
       receive(buffer.toString('latin1', 0, size));
@@ -67,11 +68,7 @@ function open(check: Check, { host, port }: Target, receive: (text: string) => v
     .on('data', receive);
 }
 
-export function checkHttp(
-  check: Check,
-  target: Target,
-  client: HttpClient = { userAgent: 'systole-ipvs' },
-): Promise<CheckResult> {
+export function checkHttp(check: Check, target: Target, client: HttpClient = {}): Promise<CheckResult> {
   return new Promise((resolve) => {
     let received = '';
     let head: Head | undefined;

@@ -2,7 +2,7 @@
 import { createSocket } from 'node:dgram';
 import { Resolver } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
-import { isIPv6 } from 'node:net';
+import { isIPv6, type Socket } from 'node:net';
 import type { Check, CheckKind } from './check-line.ts';
 import { converse, unescape } from './conversation.ts';
 import { withDeadline } from './deadline.ts';
@@ -13,14 +13,22 @@ import { timeoutReason } from './reasons.ts';
 import { bad, good, type CheckResult, type Target } from './result.ts';
 import { splitWords } from './words.ts';
 
-/** `address` is the real server in ipvsadm's notation. The check's `address` and `port` options override it. */
-export async function perform(check: Check, address: string, service = ''): Promise<CheckResult> {
+/**
+ * `address` is the real server in ipvsadm's notation. The check's `address` and `port` options override it. `watch`
+ * receives the socket of a check over TCP.
+ */
+export async function perform(
+  check: Check,
+  address: string,
+  service = '',
+  watch?: (socket: Socket) => void,
+): Promise<CheckResult> {
   const target = targetOf(check, address);
   try {
     switch (check.kind) {
       case 'http':
       case 'https':
-        return await checkHttp(check, target);
+        return await checkHttp(check, target, { watch });
       case 'dns':
         return await (asksOnlyForStatus(check) ? dnsStatus(check, target) : dns(check, target));
       case 'udp':
@@ -39,7 +47,7 @@ export async function perform(check: Check, address: string, service = ''): Prom
           () => file(check),
         );
       default:
-        return await converse(check, target);
+        return await converse(check, target, watch);
     }
   } catch (error) {
     return bad(error instanceof Error ? error.message : String(error));

@@ -1,6 +1,7 @@
 /** Runs the external programs of health checks, with a timeout. */
 import { spawn } from 'node:child_process';
-import { groupGone, isGroupStuck, withDeadline } from './deadline.ts';
+import type { ProgramResult, RunOptions } from '../src/resident.ts';
+import { groupGone, stuckMembers, withDeadline } from './deadline.ts';
 import { timeoutReason } from './reasons.ts';
 
 export interface Exit {
@@ -14,25 +15,25 @@ export interface Exit {
 
 /** How long a killed program has to exit before its timeout is reported without its output. */
 export const killGraceMs = 250;
-/** How long to wait for the remaining output after a failure. A child of the program may keep the pipes open. */
+/** How long to wait for the remaining output after an exit. A child of the program may keep the pipes open. */
 const drainMs = 50;
 /** The number of characters kept from the end of the output, and from the start of its last line. */
-const outputMax = 4096;
+const outputMax = 32_768;
 const lineMax = 200;
 
-/** The process groups of the running programs. */
+/** The running programs, as arguments of `kill`: a process group is negative. */
 const running = new Set<number>();
 /** The process group of each command, until all of its members have exited. */
 const groups = new Map<string, number>();
 
 /** Kills all running programs and their children. */
 export function killPrograms(): void {
-  for (const pid of running) killGroup(pid);
+  for (const target of running) kill(target);
 }
 
-function killGroup(pid: number): void {
+function kill(target: number): void {
   try {
-    process.kill(-pid, 'SIGKILL');
+    process.kill(target, 'SIGKILL');
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error; // it has just exited
   }
@@ -49,7 +50,7 @@ export function runCommandLine(
   commandLine: string,
   user: string | undefined,
   timeoutMs: number,
-  environment: NodeJS.ProcessEnv = {},
+  environment: Readonly<Record<string, string>> = {},
 ): Promise<Exit> {
   const shell = ['/bin/sh', '-c', 'eval "$_0"'];
   const argv = user === undefined ? shell : ['runuser', '-u', user, '--', ...shell];
@@ -59,73 +60,81 @@ export function runCommandLine(
 export const stuckReason = (timeoutMs: number): string =>
   `${timeoutReason(timeoutMs)}; the check is stuck (check storage)`;
 
-/** Runs a program in its own process group, so that a timeout also kills its children. */
-export async function runProgram(
+/** Describes how a program with this timeout has ended. */
+export function exitOf({ outcome, stdout, stderr, stuckPids }: ProgramResult, timeoutMs: number): Exit {
+  if (stuckPids !== undefined) return { code: undefined, why: stuckReason(timeoutMs) };
+  if (outcome.type === 'notStarted') return { code: undefined, why: outcome.message };
+  const lastLine = (stderr.trim() || stdout.trim()).split('\n').at(-1)?.slice(0, lineMax) ?? '';
+  const explained = (ending: string): string => (lastLine === '' ? ending : `${ending}: ${lastLine}`);
+  if (outcome.type === 'exited') return { code: outcome.code, why: explained(`exit code ${outcome.code}`), lastLine };
+  const ending = outcome.type === 'timedOut' ? timeoutReason(timeoutMs) : `killed by ${outcome.signal}`;
+  return { code: undefined, why: explained(ending) };
+}
+
+export const runProgram = async (
   argv: readonly string[],
   timeoutMs: number,
-  environment: NodeJS.ProcessEnv = {},
-): Promise<Exit> {
-  const key = JSON.stringify([argv, environment]);
-  const exit = await withDeadline(key, timeoutMs + killGraceMs, undefined, () =>
-    run(argv, timeoutMs, environment, (pid) => groups.set(key, pid)).finally(() => groups.delete(key)),
+  environment: Readonly<Record<string, string>> = {},
+): Promise<Exit> => exitOf(await runLocally(argv, { timeoutMs, environment }), timeoutMs);
+
+/** Runs a child process. With a timeout, it has its own process group, so that its children are killed too. */
+export async function runLocally(argv: readonly string[], options: RunOptions): Promise<ProgramResult> {
+  if (options.timeoutMs === undefined) return await run(argv, options, () => undefined);
+  const key = JSON.stringify([argv, options.environment]);
+  const result = await withDeadline(key, options.timeoutMs + killGraceMs, undefined, () =>
+    run(argv, options, (pid) => groups.set(key, pid)).finally(() => groups.delete(key)),
   );
-  if (exit !== undefined) return exit;
+  if (result !== undefined) return result;
   // On a busy machine, an ordinary program can also be slow to exit.
   const group = groups.get(key);
-  const isStuck = group !== undefined && isGroupStuck(group);
-  return { code: undefined, why: isStuck ? stuckReason(timeoutMs) : timeoutReason(timeoutMs) };
+  const stuckPids = group === undefined ? [] : stuckMembers(group);
+  return { outcome: { type: 'timedOut' }, stdout: '', stderr: '', ...(stuckPids.length > 0 && { stuckPids }) };
 }
 
 function run(
-  argv: readonly string[],
-  timeoutMs: number,
-  environment: NodeJS.ProcessEnv,
+  [program = '', ...rest]: readonly string[],
+  { timeoutMs, environment, stdin }: RunOptions,
   started: (pid: number) => void,
-): Promise<Exit> {
-  const [program = '', ...rest] = argv;
+): Promise<ProgramResult> {
   return new Promise((resolve) => {
+    const detached = timeoutMs !== undefined;
     const child = spawn(program, rest, {
-      detached: true,
-      stdio: ['ignore', 'pipe', 'pipe'],
+      detached,
+      stdio: [stdin === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],
       env: { ...process.env, ...environment },
     });
-    const { pid } = child;
-    if (pid !== undefined) {
-      running.add(pid);
-      started(pid);
-    }
-    let isLate = false;
     const output = { stdout: '', stderr: '' };
+    child.once('error', ({ code = 'UNKNOWN', message }: NodeJS.ErrnoException) =>
+      resolve({ outcome: { type: 'notStarted', code, message }, ...output }),
+    );
+    const { pid } = child;
+    if (pid === undefined) return;
+    const target = detached ? -pid : pid;
+    running.add(target);
+    started(pid);
+    child.stdin?.on('error', () => undefined).end(stdin); // a program need not read its input
     for (const name of ['stdout', 'stderr'] as const)
-      child[name].setEncoding('utf8').on('data', (part: string) => {
+      child[name]?.setEncoding('utf8').on('data', (part: string) => {
         output[name] = (output[name] + part).slice(-outputMax);
       });
-    const timer = setTimeout(() => {
+    let isLate = false;
+    const expire = (): void => {
       isLate = true;
-      if (pid !== undefined) killGroup(pid);
-    }, timeoutMs);
-    child.once('error', (error) => {
-      clearTimeout(timer);
-      resolve({ code: undefined, why: error.message });
-    });
+      kill(target);
+    };
+    const timer = detached ? setTimeout(expire, timeoutMs) : undefined;
     child.once('exit', (code, signal) => {
       clearTimeout(timer);
-      if (pid !== undefined) running.delete(pid);
-      const ending = code === null ? `killed by ${signal ?? 'a signal'}` : `exit code ${code}`;
-      const finish = (): void => {
-        const last = (output.stderr.trim() || output.stdout.trim()).split('\n').at(-1)?.slice(0, lineMax) ?? '';
-        resolve({
-          code: isLate || code === null ? undefined : code,
-          why: `${isLate ? timeoutReason(timeoutMs) : ending}${last === '' ? '' : `: ${last}`}`,
-          lastLine: last,
-        });
-      };
-      if (isLate && pid !== undefined) void groupGone(pid).then(finish);
-      else if (code === 0) finish();
-      else {
-        child.once('close', finish);
-        setTimeout(finish, drainMs);
-      }
+      running.delete(target);
+      const end =
+        signal === null ? ({ type: 'exited', code: code ?? 0 } as const) : ({ type: 'signalled', signal } as const);
+      const finish = (): void => resolve({ outcome: isLate ? { type: 'timedOut' } : end, ...output });
+      if (isLate) return void groupGone(pid).then(finish);
+      const drain = setTimeout(() => setImmediate(finish), drainMs);
+      child.once('close', () => {
+        clearTimeout(drain);
+        finish();
+      });
     });
   });
 }

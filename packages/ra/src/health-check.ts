@@ -1,4 +1,4 @@
-/** Builds the command that runs a resource's health check. The program is `agents/check/resource-check.ts`. */
+/** Builds the command that runs a resource's health check. The function is `agents/check/resource-check.ts`. */
 import { type AgentCommand, agentCommand, serviceEnvironment } from './command.ts';
 import type { OperationContext } from './environment.ts';
 import { type AgentPlaces, driverPath, type LocatedAgent, unitName } from './places.ts';
@@ -67,5 +67,10 @@ export function healthCheckCommand(
     ...(located.kind === 'systemd' && { restartQuery: [located.path, 'restarting', unitName(type)] }),
     ...(located.kind !== 'ocf' && { reloadMarker: reloadMarkerOf(context.resource, places) }),
   };
-  return { argv: [driverPath(places, 'health-check')], environment, stdin: JSON.stringify(job) };
+  const PATH = `${environment['PATH'] ?? ''}:${places.own.replace(/[^/]*$/, 'checks/bin')}`;
+  return {
+    argv: [driverPath(places, 'health-check')],
+    environment: { ...environment, PATH },
+    stdin: JSON.stringify(job),
+  };
 }

@@ -9,6 +9,7 @@ export { checkExitCode } from '../checks/exit-codes.ts';
 export * from './lsb-info.ts';
 export * from './metadata.ts';
 export * from './places.ts';
+export * from './resident.ts';
 export * from './result.ts';
 export * from './templates.ts';
 export * from './validation.ts';

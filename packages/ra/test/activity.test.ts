@@ -33,7 +33,7 @@ test(
     const child = spawn('sh', ['-c', script]);
     onTestFinished(() => void child.kill());
     await once(child.stdout, 'data');
-    const { processes } = sampleActivity({ mark, unit: 'no-such.service' });
+    const { processes } = await sampleActivity({ mark, unit: 'no-such.service' });
 
     expect([...processes.keys()]).toEqual([child.pid]);
     expect(Math.min(...Object.values(processes.get(child.pid ?? 0) ?? { none: 0 }))).toBeGreaterThan(0);

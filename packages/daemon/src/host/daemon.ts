@@ -107,6 +107,7 @@ export class Daemon {
   readonly #alarm: Alarm;
   readonly #policy: Policy;
   readonly #agents: AgentHost;
+  readonly runCommand: AgentHost['run'] = (command, timeoutMs) => this.#agents.run(command, timeoutMs);
   readonly #leases: LeaseGuards;
   #inbox: NodeInput[] = [];
   #isScheduled = false;

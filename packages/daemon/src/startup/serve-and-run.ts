@@ -228,6 +228,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   const units = new UnitSupervisor({
     sources: backend,
     places: started.places,
+    run: daemon.runCommand,
     suspect: (input) => daemon.give(input),
     log,
   });

@@ -232,6 +232,7 @@ export async function startNode(
     ...member,
     places,
     standbyChecks,
+    run: (command, timeoutMs) => daemon.runCommand(command, timeoutMs),
     retest: (service) => later.daemon?.give({ type: 'serviceReloaded', service }),
     verdictOf: (service) => node.verdictOf(service),
   });

@@ -80,11 +80,12 @@ export class ProcessRunner {
     return this.#running.get(id)?.pid;
   }
 
-  start(effect: StartProcess): void {
-    this.#attempt(effect, epoch(Date.now()), performance.now());
+  /** Stuck runs of a program count against those with the same `owner` only, so that resources can share an agent. */
+  start(effect: StartProcess, owner = String(effect.mark ?? effect.secretsOf ?? '')): void {
+    this.#attempt(effect, owner, epoch(Date.now()), performance.now());
   }
 
-  #attempt(effect: StartProcess, startedAt: Epoch, begin: number): void {
+  #attempt(effect: StartProcess, owner: string, startedAt: Epoch, begin: number): void {
     const [program = ''] = effect.argv;
     const [path = '', ...rest] = withoutBlocking(effect.argv);
     const timeoutMs = Math.max(0, effect.timeoutMs - Math.floor(performance.now() - begin));
@@ -126,15 +127,14 @@ export class ProcessRunner {
       },
       hasInput: effect.stdin !== '',
     };
-    // Resources and fence devices that share an agent do not count against each other.
-    const kind = `${program} ${effect.mark ?? effect.secretsOf ?? ''}`;
+    const kind = `${program} ${owner}`;
     const child =
       [...this.#stuckRuns.values()].filter((each) => each === kind).length < stuckRunsMax
         ? withMark(effect.mark, () => this.#launch(wanted, (end) => ended(end)))
         : notStarted((end) => ended(end), 'EBUSY', `${stuckRunsMax} earlier runs of ${program} cannot be killed`);
     const { pid } = child;
     if (pid === undefined) {
-      const retry = (): void => this.#attempt(effect, startedAt, begin);
+      const retry = (): void => this.#attempt(effect, owner, startedAt, begin);
       ended = this.#retryAfterShortage(effect.id, timeoutMs > 2 * retryMs ? retry : undefined, finish);
       return;
     }
@@ -232,6 +232,12 @@ export class ProcessRunner {
         queueMicrotask(() => finish(end));
       });
     };
+  }
+
+  /** Ends a run as its timeout would. */
+  expire(id: string): void {
+    this.#running.get(id)?.expire();
+    this.#retrying.get(id)?.();
   }
 
   kill(effect: KillProcess): void {

@@ -45,6 +45,11 @@ export class Supervised {
     else if (this.#state === 'running') sendSignal(-this.pid, signal);
   }
 
+  /** Ends the run as its timeout would. */
+  expire(): void {
+    if (this.#state === 'running' && !this.#hasTimedOut) this.#deadline.set(0);
+  }
+
   exited(end: ProgramEnd): void {
     this.#end = end;
     // Other members of the group may have ignored SIGTERM. They must not outlive the operation.

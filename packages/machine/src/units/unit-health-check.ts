@@ -1,12 +1,15 @@
 /** Runs a unit's health check outside the cluster's own operations. */
 import type { UnitService } from '@systole/diagnostics/findings/service-units';
-import { type AgentPlaces, exitReason, healthCheckCommand } from '@systole/ra';
-import { runFile } from '../system/run-file.ts';
+import type { ProcessEnded } from '@systole/kernel';
+import { type AgentCommand, type AgentPlaces, describeProcessEnd, exitReason, healthCheckCommand } from '@systole/ra';
 
-/** Time for the checker to start, in addition to the timeout of its check. */
-const checkerStartMs = 5000;
+/** Time to find the cause of a failure, in addition to the timeout of the check. */
+const diagnosisMs = 5000;
+
+export type RunCommand = (command: AgentCommand, timeoutMs: number) => Promise<ProcessEnded>;
 
 interface CheckSite {
+  readonly run: RunCommand;
   readonly node: string;
   readonly places: AgentPlaces;
   /** Repeats the check for this long, until it passes. */
@@ -16,11 +19,11 @@ interface CheckSite {
 /** Why the check fails or cannot run. Undefined if it passes, or if the service has none. */
 export async function healthCheckProblem(
   { id, agent, healthCheck }: UnitService,
-  { node, places, waitMs = 0 }: CheckSite,
-): Promise<{ readonly reason: string; readonly code: unknown } | undefined> {
+  { node, places, run, waitMs = 0 }: CheckSite,
+): Promise<{ readonly reason: string; readonly code: number | undefined } | undefined> {
   if (healthCheck === undefined) return undefined;
-  const timeoutMs = Math.max(healthCheck.timeoutMs, waitMs) + checkerStartMs;
-  const { argv, environment, stdin } = healthCheckCommand(
+  const timeoutMs = Math.max(healthCheck.timeoutMs, waitMs) + diagnosisMs;
+  const command = healthCheckCommand(
     { ...healthCheck, waits: waitMs > 0, isPromoted: false },
     {
       agent,
@@ -36,13 +39,7 @@ export async function healthCheckProblem(
     { kind: 'systemd', path: places.systemdDriver },
     places,
   );
-  try {
-    const run = runFile(argv[0] ?? '', argv.slice(1), { env: environment, timeout: timeoutMs });
-    run.child.stdin?.on('error', () => run.child.kill()).end(stdin);
-    await run;
-    return undefined;
-  } catch (error) {
-    const { stderr = '', message, code } = error as Error & { readonly stderr?: string; readonly code?: unknown };
-    return { reason: exitReason(stderr) ?? message, code };
-  }
+  const { outcome, stderr } = await run(command, timeoutMs);
+  const code = outcome.type === 'exited' ? outcome.code : undefined;
+  return code === 0 ? undefined : { reason: exitReason(stderr) ?? describeProcessEnd(outcome), code };
 }

@@ -1,5 +1,6 @@
 /** Tells a service that is busy with a slow request from one that is hung, by the work that its processes do meanwhile. */
 import { readdirSync, readFileSync } from 'node:fs';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ServiceProcesses } from '../../src/health-check.ts';
 
 interface Counters {
@@ -56,15 +57,33 @@ function countersOf(pid: number): Counters {
   return { cpuMs: tickMs * sum(ticks), bytes: sum(bytes) };
 }
 
-export function sampleActivity({ unit, mark, containerList }: ServiceProcesses): ActivitySample {
+interface Membership {
+  readonly pid: number;
+  readonly cgroups: readonly string[];
+  readonly timerSlack: number;
+}
+
+/** Other checks get a turn after this many processes, which take about 2 ms. */
+const processesATurn = 50;
+/** Checks that are slow at the same time share a scan. */
+let scan: Promise<readonly Membership[]> | undefined;
+
+async function scanProcesses(): Promise<readonly Membership[]> {
+  const found: Membership[] = [];
+  for (const pid of readdirSync('/proc').map(Number).filter(Number.isInteger)) {
+    found.push({ pid, cgroups: read(pid, 'cgroup').split(/[/\n]/u), timerSlack: Number(read(pid, 'timerslack_ns')) });
+    if (found.length % processesATurn === 0) await nextTurn();
+  }
+  return found;
+}
+
+export async function sampleActivity({ unit, mark, containerList }: ServiceProcesses): Promise<ActivitySample> {
   // This process has the daemon's timer slack, from which a mark is an offset.
   const markedSlack = mark === undefined ? undefined : Number(read('self', 'timerslack_ns')) + mark;
   const containers = containerList === undefined ? [] : (readIfPresent(containerList).match(/[0-9a-f]{64}/gu) ?? []);
   // Docker and Podman name a container's cgroup after its ID.
   const isOwn = (cgroup: string): boolean => cgroup === unit || containers.some((id) => cgroup.includes(id));
-  const belongs = (pid: number): boolean =>
-    read(pid, 'cgroup').split(/[/\n]/u).some(isOwn) ||
-    (markedSlack !== undefined && Number(read(pid, 'timerslack_ns')) === markedSlack);
-  const pids = readdirSync('/proc').map(Number).filter(Number.isInteger).filter(belongs);
-  return { atMs: performance.now(), processes: new Map(pids.map((pid) => [pid, countersOf(pid)])) };
+  const all = await (scan ??= scanProcesses().finally(() => (scan = undefined)));
+  const own = all.filter(({ cgroups, timerSlack }) => timerSlack === markedSlack || cgroups.some(isOwn));
+  return { atMs: performance.now(), processes: new Map(own.map(({ pid }) => [pid, countersOf(pid)])) };
 }

@@ -1,16 +1,14 @@
-/**
- * Runs the check in a resource's `health-check` attribute. It reads a job from standard input, and reports like an
- * agent, with an exit code and an exit reason.
- */
-import { spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+/** Runs the check in a resource's `health-check` attribute. Its input is a `HealthCheckJob`, and it answers like an agent. */
+import { existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import type { Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HealthCheckJob } from '../../src/health-check.ts';
-import { parseHealthCheck } from '../../checks/attribute.ts';
+import type { AgentAnswer, AgentCall, ResidentAgent } from '../../src/resident.ts';
+import { type ParsedHealthCheck, parseHealthCheck } from '../../checks/attribute.ts';
 import { checkExitCode } from '../../checks/exit-codes.ts';
 import { perform } from '../../checks/perform.ts';
-import { killPrograms, runProgram } from '../../checks/program.ts';
+import { exitOf } from '../../checks/program.ts';
 import { timeoutIn } from '../../checks/reasons.ts';
 import { bad, type CheckResult, good } from '../../checks/result.ts';
 import { isAwaitingSecondCopy, observeWritePause } from './write-pause.ts';
@@ -23,7 +21,7 @@ const degradedReport = { code: 190, prefix: /^(?:degraded: |(?=unavailable: ))/u
 /** The pause between attempts grows with the time waited, so a quick start is noticed quickly and a slow one is cheap. */
 const pauseMinMs = 50;
 const pauseMaxMs = 1000;
-/** Time to report the reason before the executor kills this process. */
+/** Time to report the reason before the operation times out. */
 const reserveMaxMs = 1000;
 /** A restart does not help while a volume's writes are paused. A longer pause may be a hung disk, which needs a recovery. */
 const writePauseMaxMs = 30_000;
@@ -33,142 +31,226 @@ const ownTimeoutMinMs = 1000;
 const activityPeriodMs = 500;
 /** Recovery waits for this query, and systemd may not respond. */
 const restartQueryMaxMs = 2000;
+/** Parsing costs a tenth of a check. A node has far fewer distinct checks than this, unless they keep changing. */
+const parsedMax = 1000;
 
-const job = JSON.parse(readFileSync(0, 'utf8')) as HealthCheckJob;
-const parsed = parseHealthCheck(job.target);
-const operationEnd = job.remainingMs - Math.min(reserveMaxMs, job.remainingMs / 10);
-const deadline = Math.min(operationEnd, job.waitMs ?? Infinity);
-const leftMs = (end = deadline): number => Math.max(1, Math.floor(end - performance.now()));
+const passed: AgentAnswer = { code: 0 };
 
-const attemptMs = (): number => Math.min(job.timeoutMs || Infinity, leftMs());
-
-/** Tells the driver of a systemd unit whether the service is hung, so that a stop need not wait for it. */
-function markHung(isHung: boolean): void {
-  const path = process.env['SYSTOLE_HUNG_FILE'];
-  if (path === undefined) return;
-  try {
-    if (!isHung) return rmSync(path, { force: true });
-    mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, '');
-  } catch (error) {
-    // The check's result matters more.
-    writeFileSync(2, `${String(error)}\n`);
-  }
-}
-
-function exit(code: number, reason: string): never {
-  killPrograms();
-  writeFileSync(2, `ocf-exit-reason:${reason}\n`);
-  process.exit(code);
-}
-
-async function checkCommand(timeoutMs: number): Promise<CheckResult> {
-  // A cancelled monitor is killed without warning, so the command needs a timeout that outlives this process.
-  const limit = ['timeout', '-s', 'KILL', String(Math.ceil(timeoutMs / 1000) + 1)];
-  const environment = { _0: job.target, SYSTOLE_PROMOTED: String(job.isPromoted) };
-  const {
-    code,
-    why,
-    lastLine = '',
-  } = await runProgram([...limit, '/bin/sh', '-c', 'eval "$_0"'], timeoutMs, environment);
-  if (code === degradedReport.code && degradedReport.prefix.test(lastLine))
-    exit(checkExitCode.degraded, lastLine.replace(degradedReport.prefix, ''));
-  return code === 0 ? good : bad(why);
-}
-
-async function attempt(timeoutMs: number): Promise<CheckResult> {
-  if (parsed.kind === 'invalid') exit(1, parsed.problem);
-  if (parsed.kind === 'command') return checkCommand(timeoutMs);
-  const result = await perform({ ...parsed.check, timeoutMs }, parsed.address);
-  return result.ok ? result : bad(`${parsed.label}: ${result.reason}`);
-}
-
-/** Without this, a service that crashes during its startup would be awaited for the whole start timeout. */
-function exitUnlessRunning(): void {
-  const [program = '', ...args] = job.monitor;
-  const { status, stderr } = spawnSync(program, args, {
-    encoding: 'utf8',
-    timeout: leftMs(operationEnd),
-    killSignal: 'SIGKILL',
-  });
-  if (status === null || runningCodes.has(status)) return;
-  writeFileSync(2, `${stderr}\n`);
-  const reason = [...stderr.matchAll(/ocf-exit-reason:(.+)/gu)].at(-1)?.[1];
-  exit(checkExitCode.exited, `the service failed during startup${reason === undefined ? '' : `: ${reason}`}`);
+interface Attempt extends CheckResult {
+  /** A command's report of a problem that needs no recovery. It ends the check as a pass does. */
+  readonly degraded?: string;
+  /** How long a command took to fail. */
+  readonly commandMs?: number;
 }
 
 const hasTimedOut = ({ reason }: CheckResult): boolean => timeoutIn(reason) !== undefined;
 
-const explained = (result: CheckResult, timeoutMs: number): string =>
-  hasTimedOut(result) && timeoutMs === job.timeoutMs ? `${result.reason} (health-check-timeout)` : result.reason;
-
-const isReloading = (): boolean =>
-  job.reloadMarker !== undefined && (statSync(job.reloadMarker, { throwIfNoEntry: false })?.mtimeMs ?? 0) > Date.now();
-
-const isRestarting = async (): Promise<boolean> =>
-  job.restartQuery !== undefined &&
-  (await runProgram(job.restartQuery, Math.min(restartQueryMaxMs, leftMs()))).code === 0;
-
-/** Without an `earlier` sample, the period begins now, so that it excludes the work that the check itself has caused. */
-async function isServiceWorking(earlier: ActivitySample | undefined): Promise<boolean> {
-  const before = earlier ?? sampleActivity(job);
-  if (earlier === undefined) await sleep(Math.min(activityPeriodMs, leftMs()));
-  return isWorking(before, sampleActivity(job));
+/** Undefined if `work` takes longer. */
+function within<T>(timeoutMs: number, work: Promise<T>): Promise<T | undefined> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(resolve, timeoutMs, undefined);
+    work.finally(() => clearTimeout(timer)).then(resolve, reject);
+  });
 }
 
-/** The second attempt ends with the first, so confirming a hang takes no extra time. Either one may pass the check. */
-async function checkOnce(): Promise<void> {
-  const timeoutMs = attemptMs();
-  const beganMs = performance.now();
-  const first = attempt(timeoutMs);
-  const durationMs = first.then(() => performance.now() - beganMs);
-  const wasWritePaused = observeWritePause(timeoutMs);
-  const halfMs = Math.ceil(timeoutMs / 2);
-  const activity = (await Promise.race([first, sleep(halfMs)])) === undefined ? sampleActivity(job) : undefined;
-  const isSlow = job.confirmsHang === true && activity !== undefined;
-  const attempts = isSlow ? [first, attempt(halfMs)] : [first];
-  if ((await Promise.race(attempts)).ok || (await Promise.all(attempts)).some(({ ok }) => ok)) return;
-  const isTimeout = hasTimedOut(await first);
-  const isUnanswered = isTimeout || (parsed.kind === 'command' && (await durationMs) >= ownTimeoutMinMs);
-  const reason = explained(await first, timeoutMs);
-  if (isReloading()) exit(checkExitCode.degraded, `a reload is in progress: ${reason}`);
-  if (isUnanswered && isAwaitingSecondCopy())
-    exit(checkExitCode.degraded, `a strict volume is waiting for its second copy: ${reason}`);
-  const mayRepeat = isUnanswered && performance.now() < writePauseMaxMs && leftMs() > pauseMaxMs;
-  if (mayRepeat && (await (isTimeout ? wasWritePaused : observeWritePause(activityPeriodMs)))) return checkOnce();
-  const isBusy = isUnanswered && (await isServiceWorking(isTimeout ? activity : undefined));
-  markHung(job.confirmsHang === true && isTimeout && !isBusy);
-  if (isBusy) exit(checkExitCode.busy, reason);
-  if (await isRestarting()) exit(checkExitCode.restarting, reason);
-  exit(isSlow ? checkExitCode.confirmed : checkExitCode.failed, reason);
-}
+class ResourceCheck {
+  readonly #call: AgentCall;
+  readonly #job: HealthCheckJob;
+  readonly #parsed: Exclude<ParsedHealthCheck, { kind: 'invalid' }>;
+  readonly #began = performance.now();
+  /** In milliseconds after `#began`. */
+  readonly #operationEnd: number;
+  readonly #deadline: number;
+  #sockets: Socket[] = [];
 
-async function waitUntilReady(): Promise<void> {
-  const limit =
-    deadline < operationEnd
-      ? '(the start took far longer than usual)'
-      : "(not ready within the operation's timeout) [code=not-ready]";
-  for (let reason: string | undefined; ;) {
-    const timeoutMs = attemptMs();
-    const result = await attempt(timeoutMs);
-    if (result.ok) return;
-    // The last attempt may have had almost no time, which says less than the one before it.
-    if (reason === undefined || timeoutMs === job.timeoutMs || !hasTimedOut(result))
-      reason = explained(result, timeoutMs);
-    exitUnlessRunning();
-    const pauseMs = Math.min(pauseMaxMs, Math.max(pauseMinMs, performance.now() / 10));
-    if (leftMs() < 2 * pauseMs) exit(checkExitCode.failed, `${reason} ${limit}`);
-    await sleep(pauseMs);
+  constructor(call: AgentCall, job: HealthCheckJob, parsed: Exclude<ParsedHealthCheck, { kind: 'invalid' }>) {
+    this.#call = call;
+    this.#job = job;
+    this.#parsed = parsed;
+    const remainingMs = Math.min(job.remainingMs, call.remainingMs());
+    this.#operationEnd = remainingMs - Math.min(reserveMaxMs, remainingMs / 10);
+    this.#deadline = Math.min(this.#operationEnd, job.waitMs ?? Infinity);
+  }
+
+  async run(): Promise<AgentAnswer> {
+    // An open request could delay the service's stop.
+    const close = (): void => {
+      for (const socket of this.#sockets) if (!socket.destroyed) socket.destroy(new Error('the check has ended'));
+    };
+    this.#call.signal.addEventListener('abort', close);
+    try {
+      return await (this.#job.waits ? this.#waitUntilReady() : this.#checkOnce());
+    } finally {
+      close();
+    }
+  }
+
+  #elapsedMs(): number {
+    return performance.now() - this.#began;
+  }
+
+  #leftMs(end = this.#deadline): number {
+    return Math.max(1, Math.floor(end - this.#elapsedMs()));
+  }
+
+  #attemptMs(): number {
+    return Math.min(this.#job.timeoutMs || Infinity, this.#leftMs());
+  }
+
+  #sleep(durationMs: number): Promise<void> {
+    return sleep(durationMs, undefined, { signal: this.#call.signal });
+  }
+
+  /** Tells the driver of a systemd unit whether the service is hung, so that a stop need not wait for it. */
+  #markHung(isHung: boolean): void {
+    this.#call.signal.throwIfAborted();
+    const path = this.#call.environment['SYSTOLE_HUNG_FILE'];
+    if (path === undefined || !(isHung || existsSync(path))) return;
+    try {
+      if (!isHung) return rmSync(path, { force: true });
+      mkdirSync(dirname(path), { recursive: true });
+      writeFileSync(path, '');
+    } catch (error) {
+      // The check's result matters more.
+      this.#call.log(String(error));
+    }
+  }
+
+  #pass({ degraded }: Attempt): AgentAnswer {
+    if (degraded !== undefined) return { code: checkExitCode.degraded, reason: degraded };
+    this.#markHung(false);
+    return passed;
+  }
+
+  async #checkCommand(timeoutMs: number): Promise<Attempt> {
+    // As an argument, the command would be found by a check such as `pgrep -f NAME`.
+    const environment = { _0: this.#job.target, SYSTOLE_PROMOTED: String(this.#job.isPromoted) };
+    const beganMs = performance.now();
+    const result = await this.#call.run(['/bin/sh', '-c', 'eval "$_0"'], { timeoutMs, environment });
+    // That says nothing about the service, unless earlier runs of the command are stuck.
+    if (result.outcome.type === 'notStarted' && result.outcome.code !== 'EBUSY')
+      throw new Error(result.outcome.message);
+    const { code, why, lastLine = '' } = exitOf(result, timeoutMs);
+    if (code === degradedReport.code && degradedReport.prefix.test(lastLine))
+      return { ...good, degraded: lastLine.replace(degradedReport.prefix, '') };
+    return code === 0 ? good : { ...bad(why), commandMs: performance.now() - beganMs };
+  }
+
+  async #attempt(timeoutMs: number): Promise<Attempt> {
+    const parsed = this.#parsed;
+    if (parsed.kind === 'command') return await this.#checkCommand(timeoutMs);
+    this.#call.signal.throwIfAborted();
+    const result = await perform({ ...parsed.check, timeoutMs }, parsed.address, '', (socket) => {
+      this.#sockets = [...this.#sockets.filter(({ destroyed }) => !destroyed), socket];
+    });
+    this.#call.signal.throwIfAborted();
+    return result.ok ? result : bad(`${parsed.label}: ${result.reason}`);
+  }
+
+  /** Without this, a service that crashes during its startup would be awaited for the whole start timeout. */
+  async #startupFailure(): Promise<AgentAnswer | undefined> {
+    const { outcome, stderr } = await this.#call.run(this.#job.monitor, {
+      timeoutMs: this.#leftMs(this.#operationEnd),
+    });
+    if (outcome.type !== 'exited' || runningCodes.has(outcome.code)) return undefined;
+    this.#call.log(stderr);
+    const reason = [...stderr.matchAll(/ocf-exit-reason:(.+)/gu)].at(-1)?.[1];
+    return {
+      code: checkExitCode.exited,
+      reason: `the service failed during startup${reason === undefined ? '' : `: ${reason}`}`,
+    };
+  }
+
+  #explained(result: CheckResult, timeoutMs: number): string {
+    const isConfigured = hasTimedOut(result) && timeoutMs === this.#job.timeoutMs;
+    return isConfigured ? `${result.reason} (health-check-timeout)` : result.reason;
+  }
+
+  #isReloading(): boolean {
+    const { reloadMarker } = this.#job;
+    return reloadMarker !== undefined && (statSync(reloadMarker, { throwIfNoEntry: false })?.mtimeMs ?? 0) > Date.now();
+  }
+
+  async #isRestarting(): Promise<boolean> {
+    const { restartQuery } = this.#job;
+    if (restartQuery === undefined) return false;
+    const { outcome } = await this.#call.run(restartQuery, { timeoutMs: Math.min(restartQueryMaxMs, this.#leftMs()) });
+    return outcome.type === 'exited' && outcome.code === 0;
+  }
+
+  /** Without an `earlier` sample, the period begins now, so that it excludes the work that the check itself has caused. */
+  async #isServiceWorking(earlier: ActivitySample | undefined): Promise<boolean> {
+    const before = earlier ?? (await sampleActivity(this.#job));
+    if (earlier === undefined) await this.#sleep(Math.min(activityPeriodMs, this.#leftMs()));
+    return isWorking(before, await sampleActivity(this.#job));
+  }
+
+  /** The second attempt ends with the first, so confirming a hang takes no extra time. Either one may pass the check. */
+  async #checkOnce(): Promise<AgentAnswer> {
+    const timeoutMs = this.#attemptMs();
+    const halfMs = Math.ceil(timeoutMs / 2);
+    const first = this.#attempt(timeoutMs);
+    const early = await within(halfMs, first);
+    if (early?.ok === true) return this.#pass(early);
+    const isSlow = early === undefined;
+    const confirms = isSlow && this.#job.confirmsHang === true;
+    const attempts = confirms ? [first, this.#attempt(halfMs)] : [first];
+    const passing = async (): Promise<Attempt | undefined> => {
+      const quickest = await Promise.race(attempts);
+      return quickest.ok ? quickest : (await Promise.all(attempts)).find(({ ok }) => ok);
+    };
+    const wasWritePaused = isSlow ? observeWritePause(timeoutMs / 4) : undefined;
+    const [pass, activity] = await Promise.all([passing(), isSlow ? sampleActivity(this.#job) : undefined]);
+    if (pass !== undefined) return this.#pass(pass);
+    const result = await first;
+    const isTimeout = hasTimedOut(result);
+    const isUnanswered = isTimeout || (result.commandMs ?? 0) >= ownTimeoutMinMs;
+    const reason = this.#explained(result, timeoutMs);
+    const degraded = (cause: string): AgentAnswer => ({ code: checkExitCode.degraded, reason: `${cause}: ${reason}` });
+    if (this.#isReloading()) return degraded('a reload is in progress');
+    if (isUnanswered && isAwaitingSecondCopy(this.#call.environment['HA_RSCTMP']))
+      return degraded('a strict volume is waiting for its second copy');
+    const mayRepeat = isUnanswered && this.#elapsedMs() < writePauseMaxMs && this.#leftMs() > pauseMaxMs;
+    if (mayRepeat && (await (isTimeout ? wasWritePaused : this.#observeWritePause()))) return await this.#checkOnce();
+    const isBusy = isUnanswered && (await this.#isServiceWorking(isTimeout ? activity : undefined));
+    this.#markHung(this.#job.confirmsHang === true && isTimeout && !isBusy);
+    if (isBusy) return { code: checkExitCode.busy, reason };
+    if (await this.#isRestarting()) return { code: checkExitCode.restarting, reason };
+    return { code: confirms ? checkExitCode.confirmed : checkExitCode.failed, reason };
+  }
+
+  async #observeWritePause(): Promise<boolean> {
+    await this.#sleep(activityPeriodMs / 2);
+    return await observeWritePause(activityPeriodMs / 4);
+  }
+
+  async #waitUntilReady(): Promise<AgentAnswer> {
+    const limit =
+      this.#deadline < this.#operationEnd
+        ? '(the start took far longer than usual)'
+        : "(not ready within the operation's timeout) [code=not-ready]";
+    for (let reason: string | undefined; ;) {
+      const timeoutMs = this.#attemptMs();
+      const result = await this.#attempt(timeoutMs);
+      if (result.ok) return this.#pass(result);
+      // The last attempt may have had almost no time, which says less than the one before it.
+      if (reason === undefined || timeoutMs === this.#job.timeoutMs || !hasTimedOut(result))
+        reason = this.#explained(result, timeoutMs);
+      const failure = await this.#startupFailure();
+      if (failure !== undefined) return failure;
+      const pauseMs = Math.min(pauseMaxMs, Math.max(pauseMinMs, this.#elapsedMs() / 10));
+      if (this.#leftMs() < 2 * pauseMs) return { code: checkExitCode.failed, reason: `${reason} ${limit}` };
+      await this.#sleep(pauseMs);
+    }
   }
 }
 
-async function run(): Promise<never> {
-  await (job.waits ? waitUntilReady() : checkOnce());
-  markHung(false);
-  killPrograms();
-  process.exit(0);
-}
+const parsedChecks = new Map<string, ParsedHealthCheck>();
 
-// A check such as `pgrep node` must not find this process.
-process.title = 'systole-check';
-run().catch((error: unknown) => exit(1, String(error)));
+export const agent: ResidentAgent = async (call) => {
+  const job = JSON.parse(call.input()) as HealthCheckJob;
+  if (parsedChecks.size > parsedMax) parsedChecks.clear();
+  const parsed = parsedChecks.getOrInsertComputed(job.target, parseHealthCheck);
+  if (parsed.kind === 'invalid') return { code: 1, reason: parsed.problem };
+  return await new ResourceCheck(call, job, parsed).run();
+};

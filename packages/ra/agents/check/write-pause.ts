@@ -37,14 +37,12 @@ const sample = (): WriteSample => ({
   counters: new Map(globSync('/sys/block/drbd*/stat').map((path) => [path, readIfPresent(path)])),
 });
 
-/** Looks at the middle of a period that begins now. A check that passes quickly exits before anything is read. */
 export async function observeWritePause(periodMs: number): Promise<boolean> {
-  await sleep(periodMs / 2);
   const before = sample();
-  await sleep(periodMs / 4);
+  await sleep(periodMs);
   return isWritePaused(before, sample());
 }
 
 /** Whether a strict volume on this node is holding its writes until its second copy returns. The volume's agent creates the file. */
-export const isAwaitingSecondCopy = (stateDirectory = process.env['HA_RSCTMP'] ?? '/run/resource-agents'): boolean =>
+export const isAwaitingSecondCopy = (stateDirectory = '/run/resource-agents'): boolean =>
   globSync('volume-*/awaiting-peer', { cwd: stateDirectory }).length > 0;

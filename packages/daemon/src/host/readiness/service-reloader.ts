@@ -19,7 +19,7 @@ import { printable } from '@systole/kernel';
 import { SlowReplies } from '@systole/machine/survey/slow-replies';
 import { runFile } from '@systole/machine/system/run-file';
 import { inspectionMs } from '@systole/machine/system/systemctl';
-import { healthCheckProblem } from '@systole/machine/units/unit-health-check';
+import { healthCheckProblem, type RunCommand } from '@systole/machine/units/unit-health-check';
 import { queryUnits } from '@systole/machine/units/units';
 import { type AgentPlaces, checkExitCode, reloadMarkerOf } from '@systole/ra';
 import { serviceNamed } from '@systole/services/parts';
@@ -47,6 +47,7 @@ interface ReloaderParts {
   readonly cib: () => Cib;
   readonly present: () => Present;
   readonly places: AgentPlaces;
+  readonly run: RunCommand;
   readonly standbyChecks: Pick<LocalStandbyChecks, 'commandFailures'>;
   /** Makes the client probes test this node's instance again. */
   readonly retest: (service: string) => void;
@@ -133,7 +134,7 @@ export class ServiceReloader {
       await markUntil(markers, Date.now() + settleMs + recoveryMs);
       await sleep(settleMs);
       const checks = await Promise.all(
-        services.map((one) => healthCheckProblem(one, { node, places, waitMs: recoveryMs })),
+        services.map((one) => healthCheckProblem(one, { node, places, run: this.#parts.run, waitMs: recoveryMs })),
       );
       const exited = units.filter((unit, index) => invocationOf(unit) !== invocations[index]);
       if (exited.length > 0) return exited.map((unit) => `${unit} exited after its reload`);

@@ -8,7 +8,7 @@ import { guardedWith, unitHazards } from '@systole/diagnostics/findings/unit-haz
 import type { Logger } from '@systole/linux/system/log';
 import type { StraySuspected } from '@systole/lrm';
 import { canGuard, GuardDropIns, type Presence, updateLocks } from '@systole/machine/units/start-guards';
-import { healthCheckProblem } from '@systole/machine/units/unit-health-check';
+import { healthCheckProblem, type RunCommand } from '@systole/machine/units/unit-health-check';
 import { UnitWatch } from '@systole/machine/units/units';
 import { type AgentPlaces, executionStatus } from '@systole/ra';
 import type { StatusSources } from '@systole/status/status-sources';
@@ -23,6 +23,7 @@ const settingsValidMs = 30_000;
 interface SupervisorParts {
   readonly sources: Pick<StatusSources, 'node' | 'now' | 'wall' | 'timeZone'>;
   readonly places: AgentPlaces;
+  readonly run: RunCommand;
   readonly suspect: (input: StraySuspected) => void;
   readonly log: Logger;
 }
@@ -178,9 +179,9 @@ export class UnitSupervisor {
 
   /** A check that cannot run says nothing about the service, and the active node reports it. */
   async #passesCheck(service: UnitService): Promise<boolean> {
-    const { places, sources } = this.#parts;
+    const { places, sources, run } = this.#parts;
     if (service.healthCheck === undefined) return false;
-    return (await healthCheckProblem(service, { node: sources.node.self, places })) === undefined;
+    return (await healthCheckProblem(service, { node: sources.node.self, places, run })) === undefined;
   }
 
   #attempt(work: () => void): void {

@@ -2,6 +2,7 @@
  * Runs agents on this machine, for members and remote nodes alike. Records them for the daemon's next run, and watches
  * the processes, addresses and mounts of their resources.
  */
+import { dirname } from 'node:path';
 import { withoutEchoes } from '@systole/cib';
 import {
   type EnvironmentSource,
@@ -19,6 +20,7 @@ import {
   type SavedResource,
   type SecretsRead,
 } from '@systole/lrm';
+import type { AgentCommand } from '@systole/ra';
 import type { KernelEvents } from '@systole/linux/native/kernel-events';
 import type { KilledProcess } from '@systole/linux/processes/killed-processes';
 import type { Launch } from '@systole/linux/processes/launch';
@@ -29,6 +31,8 @@ import { type ReadSecrets, withSecrets } from '@systole/linux/processes/secrets'
 import { unprivileged } from '@systole/linux/processes/unprivileged';
 import type { Logger } from '@systole/linux/system/log';
 import { EnvironmentSecrets } from './environment-secrets.ts';
+import { ResidentProcess } from './resident-process.ts';
+import { ResidentRunner } from './resident-runner.ts';
 import { ResourceWatch } from './resource-watch.ts';
 import { ServiceManager } from './service-manager.ts';
 
@@ -55,6 +59,12 @@ export type AgentEvent = ProcessEnded | ProcessGone | SecretsRead | Hint;
 /** Recovery waits for systemd to name a unit's environment files, so the query has a short timeout. */
 const environmentTimeoutMs = 1000;
 
+/** The resident process is recorded like an agent, so that the next run kills it if it has hung. */
+const residentId = 'lrm/resident';
+
+const runPrefix = 'host/';
+const runLimits = { killAfterMs: 1000, outputLimitBytes: 4096 } as const;
+
 const quotesNothing = /^(?:ocf-exit-reason:\S+ is inactive)?\s*$/;
 
 export class AgentHost {
@@ -63,7 +73,11 @@ export class AgentHost {
   readonly #give: (event: AgentEvent) => void;
   readonly #counters: { processesStarted: number; savesFailed: number };
   readonly #runner: ProcessRunner;
+  readonly #resident: ResidentRunner;
   readonly #watch: ResourceWatch;
+  /** The callers of `run`, by process id. */
+  readonly #waiting = new Map<string, (result: ProcessEnded) => void>();
+  #runs = 0;
   /** The runs that may outlive the daemon, until they have a process. */
   readonly #unrecorded = new Set<string>();
   readonly #secrets: EnvironmentSecrets;
@@ -82,15 +96,43 @@ export class AgentHost {
     const { log, launch, helpers, previousRun, kernelEvents: events } = parts;
     const cgroup = new ResourceCgroup((text) => log.warn({ event: 'cgroup.failed' }, text));
     this.cgroup = cgroup;
+    const report = (result: ProcessEnded): void => {
+      const waiting = this.#waiting.get(result.id);
+      this.#waiting.delete(result.id);
+      if (waiting === undefined) this.#mask(result, give);
+      else waiting(result);
+    };
     const ended = (result: ProcessEnded): void => {
       this.#unrecorded.delete(result.id);
       cgroup.agentEnded(result.id);
-      if (result.stuckPids === undefined) previousRun.processEnded(result.id);
-      give(result);
+      if (result.stuckPids === undefined || !this.#blocksResource(result.id)) previousRun.processEnded(result.id);
+      if (!this.#resident.programEnded(result)) report(result);
+    };
+    const gone = (id: string): void => {
+      if (!id.startsWith(runPrefix)) give({ type: 'processGone', id });
     };
     const serviceManager = new ServiceManager(launch);
     this.#secrets = new EnvironmentSecrets((unit, names) => serviceManager.show(unit, names, environmentTimeoutMs));
-    this.#runner = new ProcessRunner((result) => this.#mask(result, ended), helpers, launch);
+    this.#runner = new ProcessRunner(ended, helpers, launch);
+    this.#resident = new ResidentRunner({
+      directory: dirname(helpers),
+      openProcess: (environment, events) =>
+        new ResidentProcess(
+          {
+            launch,
+            log,
+            program: `${dirname(helpers)}/resident/run`,
+            environment,
+            started: (pid) => this.#note({ process: residentId }, () => previousRun.processStarted(residentId, pid)),
+            exited: () => previousRun.processEnded(residentId),
+          },
+          events,
+        ),
+      start: (effect, changes, owner) => this.#startProgram(effect, changes, owner),
+      programs: this.#runner,
+      ended: report,
+      gone,
+    });
     this.#runner.started = (id, pid) => {
       if (!this.#unrecorded.delete(id)) return;
       this.#noteProcess(id);
@@ -100,11 +142,13 @@ export class AgentHost {
     this.#runner.lasts = (id) => {
       if (isMonitor(id)) this.#noteProcess(id);
     };
-    this.#runner.stuck = (id, processes) => this.#noteStuck(id, processes);
+    this.#runner.stuck = (id, processes) => {
+      if (this.#blocksResource(id)) this.#noteStuck(id, processes);
+    };
     this.#runner.gone = (id) => {
       previousRun.processEnded(id);
       log.info({ event: 'process.gone', process: id }, `the stuck processes of ${id} have exited`);
-      give({ type: 'processGone', id });
+      if (!this.#resident.programGone(id)) gone(id);
     };
     this.#watch = new ResourceWatch({
       events,
@@ -124,10 +168,30 @@ export class AgentHost {
       this.#give(program);
       return;
     }
+    if (effect.environmentOf !== undefined) this.#environments.set(effect.id, effect.environmentOf);
+    const command = unprivileged(program);
+    if (!this.#resident.start(command, mayOutliveUs)) this.#startProgram(command, mayOutliveUs);
+  }
+
+  /** Runs a command that changes nothing, outside any operation of the LRM. */
+  run(command: AgentCommand, timeoutMs: number): Promise<ProcessEnded> {
+    this.#runs += 1;
+    const id = `${runPrefix}${this.#runs}`;
+    return new Promise((resolve) => {
+      this.#waiting.set(id, resolve);
+      this.start({ type: 'startProcess', id, ...command, timeoutMs, ...runLimits }, false);
+    });
+  }
+
+  #startProgram(effect: StartProcess, mayOutliveUs: boolean, owner?: string): void {
     this.#counters.processesStarted += 1;
     if (mayOutliveUs) this.#unrecorded.add(effect.id);
-    if (effect.environmentOf !== undefined) this.#environments.set(effect.id, effect.environmentOf);
-    this.#runner.start(unprivileged(program));
+    this.#runner.start(effect, owner);
+  }
+
+  /** Whether the process, if it cannot be killed, keeps other operations from starting. */
+  #blocksResource(id: string): boolean {
+    return !id.startsWith(runPrefix) && !this.#resident.isLeftToAgent(id);
   }
 
   /** Masks the secrets of the service's environment in the output of a failed agent. */
@@ -152,7 +216,7 @@ export class AgentHost {
       case 'killProcess':
         if (previousRun.isSurvivor(effect.id))
           previousRun.killSurvivor(effect.id, effect.signal, this.#give, (left) => this.#noteStuck(effect.id, left));
-        else this.#runner.kill(effect);
+        else if (!this.#resident.kill(effect)) this.#runner.kill(effect);
         break;
       case 'watchResource':
         this.#watch.watch(effect);
@@ -176,6 +240,7 @@ export class AgentHost {
 
   close(): void {
     this.#watch.close();
+    this.#resident.close();
   }
 
   #noteProcess(id: string): void {

@@ -1,0 +1,15 @@
+/** The function behind each resident agent. A module is evaluated when it is first called. */
+import type { ResidentAgent, ResidentName } from '../src/resident.ts';
+
+const modules: Readonly<Record<ResidentName, () => Promise<{ readonly agent: ResidentAgent }>>> = {
+  'health-check': () => import('../agents/check/resource-check.ts'),
+};
+
+const loaded = new Map<ResidentName, Promise<{ readonly agent: ResidentAgent }>>();
+
+export const isResidentName = (name: string): name is ResidentName => Object.hasOwn(modules, name);
+
+export const agentNamed =
+  (name: ResidentName): ResidentAgent =>
+  async (call) =>
+    (await loaded.getOrInsertComputed(name, modules[name])).agent(call);
