@@ -22,7 +22,8 @@ function writer(...responses: (readonly [afterMs: number, answer: HttpAnswer])[]
   );
   return async () => {
     const answer = send({ type: 'put', ifEtag: 'a', body: '' });
-    await vi.runAllTimersAsync();
+    // Not all timers: test files share a process, so a recurring timer of an earlier file can land on the fake clock.
+    await vi.advanceTimersByTimeAsync(10_000);
     return await answer;
   };
 }
