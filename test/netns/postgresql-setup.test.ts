@@ -94,20 +94,11 @@ until grep -q ^disabled ${settings}/start.conf; do kill -0 $!; sleep 0.1; done; 
     expect(await cluster.sh('n1', history)).toContain('pgsql-data-status');
     expect(await cluster.sh('n1', history)).not.toContain(password);
 
-    // A password as release 0.6.0 generated it.
-    const exposed = 'ab'.repeat(24);
-    await sql(`ALTER ROLE replicator PASSWORD '${exposed}'`);
-    await onBoth(`echo '*:5432:*:replicator:${exposed}' >~postgres/.pgpass`);
-    await cluster.sh('n2', 'systole maintenance on; systemctl restart systoled');
-    await cluster.hasJoined('n2');
-    await cluster.sh('n1', 'systole --wait maintenance off');
-    await eventually(async () => expect(await output('n1', 'systole status')).toContain('postgresql rotate-password'));
     const since = await startTime();
     await cluster.sh('n1', 'systole postgresql rotate-password');
     const rotated = await passwords();
     expect(rotated).toEqual([rotated[0], rotated[0]]);
-    expect(rotated).not.toContain(exposed);
-    await eventually(async () => expect(await output('n1', 'systole status')).not.toContain('rotate-password'));
+    expect(rotated).not.toContain(password);
     await sql('SELECT pg_terminate_backend(pid) FROM pg_stat_replication');
     await eventually(async () => expect(await sql('SELECT sync_state FROM pg_stat_replication')).toBe('sync'));
 

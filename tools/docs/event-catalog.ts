@@ -124,7 +124,6 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'quorum.held': 'This node has quorum.',
   'quorum.lost': 'This node has no quorum.',
   'quorum.uncertain': 'This node cannot confirm its quorum at the moment.',
-  'postgresql.passwordUnread': 'The daemon could not check whether a replication password was exposed. It tries again.',
   'procedure.error': 'The daemon could not advance a procedure, such as `systole postgresql setup`. It tries again.',
   'procedure.rolledBack': 'A procedure has failed or was cancelled, and the cluster has undone its changes.',
   'procedure.stopped':

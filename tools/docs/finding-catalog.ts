@@ -82,7 +82,6 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'postgresql.lowSpace': 'A disk of a PostgreSQL standby is nearly full.',
   'postgresql.missingLibraries':
     'One server of a pair is missing the library of an extension, or one that it preloads.',
-  'postgresql.passwordExposed': 'Release 0.6.0 stored the replication password in the configuration. Replace it.',
   'postgresql.pendingRestart': 'A changed setting or an updated package takes effect only when the server restarts.',
   'postgresql.settingsDiffer':
     'A limit such as `max_connections`, an archive setting, or a setting of `ALTER SYSTEM` differs between the two servers of a pair.',

@@ -20,8 +20,6 @@ interface TaskPlaces {
 
 export class TaskRunner {
   readonly #places: TaskPlaces;
-  /** The number of tasks that may have changed this machine. */
-  executed = 0;
 
   constructor(places: TaskPlaces) {
     this.#places = places;
@@ -38,9 +36,7 @@ export class TaskRunner {
    * @throws Error with the task's message.
    */
   async execute(task: Task): Promise<void> {
-    await this.#run(['flock', '--close', join(this.#places.run, 'task.lock')], task, 0).finally(
-      () => (this.executed += 1),
-    );
+    await this.#run(['flock', '--close', join(this.#places.run, 'task.lock')], task, 0);
   }
 
   /** Input and output use pipes, because they may contain secrets. */

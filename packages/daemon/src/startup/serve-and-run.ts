@@ -42,7 +42,6 @@ import { periodicStandbyCheck } from '../http/request/standby-checks.ts';
 import { answerRemote } from '../http/routes/agents.ts';
 import { serve } from '../http/server.ts';
 import { SignIn } from '../http/sessions/sign-in.ts';
-import { exposedPasswordCheck } from './exposed-passwords.ts';
 import { procedureDriver } from './procedure-driver.ts';
 import { rebootDriver } from './reboot-driver.ts';
 import type { StartedNode } from './start-node.ts';
@@ -258,7 +257,6 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     failureDateCheck(backend),
     units.periodicCheck,
     periodicStandbyCheck(backend, log),
-    exposedPasswordCheck(backend, started.tasks, log),
     procedureReporter(backend),
     procedureDriver(backend, started.tasks, log),
     alertCheck(node, resilience),

@@ -1,20 +1,10 @@
-/** Findings from the transient node attributes that `ocf:systole:pgsql` and the daemon publish about a PostgreSQL pair. */
+/** Findings from the transient node attributes that `ocf:systole:pgsql` publishes about a PostgreSQL pair. */
 import { postgresqlPairs } from '@systole/admission/lint/postgresql';
 import type { StatusFinding, WeakPoint } from '@systole/api';
-import { allPrimitives, type Cib, unconditionalValues, type Configuration } from '@systole/cib';
+import { allPrimitives, type Cib, unconditionalValues } from '@systole/cib';
 import { listed, printable, sh } from '@systole/kernel';
 import { keptDataFindings } from './kept-data.ts';
 import { configuredNames } from './part-names.ts';
-
-/** Set on a node whose replication password has been in the CIB. */
-export const exposedPasswordAttribute = (resource: string): string => `#password-exposed-${resource}`;
-
-/** A password that has been in a node attribute, or has the form of those that were generated to be stored there. */
-export const isExposedPassword = (password: string, configurations: Iterable<Configuration>): boolean =>
-  /^[\da-f]{48}$/.test(password) ||
-  Iterator.from(configurations)
-    .flatMap(({ nodes }) => nodes.flatMap(({ attributes }) => attributes.flatMap(({ pairs }) => pairs)))
-    .some(({ name = '', value }) => name.endsWith('-setup-password') && value === password);
 
 interface Server {
   readonly resource: string;
@@ -58,7 +48,6 @@ const finding = (
 export const postgresqlFindings = (cib: Cib): readonly StatusFinding[] =>
   pairsIn(cib).flatMap((servers) => [
     ...optionalTls(servers, cib),
-    ...exposedPassword(servers),
     ...differingSettings(servers),
     ...missingLibraries(servers),
     ...servers.flatMap((server) => [
@@ -95,18 +84,6 @@ export const logicalSlotWarnings = (cib: Cib): readonly StatusFinding[] =>
         advice: 'after each one, create the slots again on the new primary, and resynchronize their subscribers',
       });
     });
-
-function exposedPassword(servers: readonly Server[]): readonly StatusFinding[] {
-  const server = servers.find((one) => one.attributes.has(exposedPasswordAttribute(one.resource)));
-  if (server === undefined) return [];
-  const { resource, service } = server;
-  const words = {
-    text: `the replication password of ${service} may be known to anyone who could read the cluster's configuration`,
-    cause: '"postgresql setup" once stored it there, and it gives access to all data',
-    advice: 'run on the primary: systole postgresql rotate-password (this causes no outage)',
-  };
-  return [finding('postgresql.passwordExposed', 'warning', { resource }, words)];
-}
 
 function optionalTls([server]: readonly Server[], { configuration }: Cib): readonly StatusFinding[] {
   const parameters = postgresqlPairs(configuration).find(({ id }) => id === server?.resource)?.parameters;

@@ -2,7 +2,6 @@ import { type Cib, emptyCib } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { redisFindings } from '../../src/findings/kept-data.ts';
 import {
-  isExposedPassword,
   logicalSlotWarnings,
   postgresqlFindings,
   promotionRisks,
@@ -52,7 +51,6 @@ test.each([
     /^warning.*aborted at 2025.*of the demote operation.*status-attr n2 delete db-aborted-shutdown$/,
   ],
   ['db-logical-slots', 'one two', /^warning.*standby.*n2.*one, two/],
-  ['#password-exposed-db', 'true', /^warning.*systole postgresql rotate-password/],
 ])('%s is reported with its remedy', (name, value, pattern) => {
   expect(wordsOf(pair({}, { [name]: value }))).toEqual([expect.stringMatching(pattern)]);
 });
@@ -113,14 +111,6 @@ test("the primary's logical slots are reported by verify, and leave the status h
   const cib = pair({ 'db-logical-slots': 'cdc' });
   expect(wordsOf(cib)).toEqual([]);
   expect(logicalSlotWarnings(cib)).toMatchObject([{ text: expect.stringMatching(/do not survive a failover.*cdc/) }]);
-});
-
-test('a password is exposed if release 0.6.0 generated it, or passed it in an attribute', () => {
-  const passed = configured('node n1 attributes db-setup-password=chosen');
-  expect(isExposedPassword('0a'.repeat(24), [])).toBe(true);
-  expect(isExposedPassword('chosen', [passed])).toBe(true);
-  expect(isExposedPassword('other', [passed])).toBe(false);
-  expect(isExposedPassword('chosen', [configured('node n1 attributes password=chosen')])).toBe(false);
 });
 
 test('data that Redis has kept is reported in the same way', () => {

@@ -68,7 +68,6 @@ export const allowRewind = (server: LocalServer): void =>
 export const hasUser = (server: LocalServer): boolean =>
   query(server, 'SELECT rolname FROM pg_roles').split('\n').includes(server.user);
 
-/** Not hexadecimal, because the daemon reports such a password as exposed. */
 const newPassword = (): string => randomBytes(32).toString('base64url');
 
 /** Creates or repairs the user on a running primary. */

@@ -44,7 +44,7 @@ const promotionTimeoutMs = 180_000;
 
 /** The node attributes of a pair are named after its primitive. */
 export const isAttributeOf = (resource: string, name: string): boolean =>
-  ['data-status', 'alone-since', 'setup-password', 'setup-strict'].some((suffix) => name === `${resource}-${suffix}`);
+  ['data-status', 'alone-since', 'setup-strict'].some((suffix) => name === `${resource}-${suffix}`);
 
 const stopServer = (input: ServerSetup, node: string): Step => ({
   text: 'stopping the stand-alone server',

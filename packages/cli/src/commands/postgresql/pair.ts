@@ -56,7 +56,7 @@ function nodeItem(draft: Draft, node: string): Item {
 }
 
 /** The permanent attributes that belong to a pair are named after its primitive. */
-type AttributeName = 'data-status' | 'setup-password' | 'setup-strict';
+type AttributeName = 'data-status' | 'setup-strict';
 
 export const attributeOf = (draft: Draft, pair: Pair, node: string, name: AttributeName): string | undefined =>
   readValue(nodeItem(draft, node), 'attributes', `${pair.primitive.id}-${name}`);

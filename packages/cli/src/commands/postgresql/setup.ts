@@ -256,7 +256,6 @@ async function addStandby(context: Context, cib: Cib, pair: Pair, options: Setup
   const hba = standbyRules(own, primaryHba, { ...accessOf(server), user: isNew ? server.user : undefined });
   if (isBanned) draft.remove([ban]);
   if (needsCopy) setDataStatus(draft, pair, self, 'REJOIN');
-  setAttribute(draft, pair, self, 'setup-password');
   const after = { ...cib, configuration: draft.finish() };
 
   if (isNew) {
