@@ -359,32 +359,28 @@ describe('a group', () => {
     expect(cluster.decide().clusterState.instanceById.get('web')?.activeNodes).toHaveLength(3);
   });
 
-  describe('that release 0.6.0 has started', () => {
-    function replaced(): Scenario {
-      const cluster = established(group('a'));
-      for (const node of ['n1', 'n2', 'n3']) cluster.editRecords(node, 'a', () => ({ other: {} }));
-      return cluster.replace(basics + group('b'));
+  describe('that became a hot standby while it was running', () => {
+    /** The starts of a plain clone record no revision. */
+    function converted(before: string, after: string): Scenario {
+      const cluster = established(before.replace('hot-standby=true', '')).replace(basics + before);
+      expect(stopsOf('a', run(cluster))).toBe('');
+      return cluster.replace(basics + after);
     }
+    const replaced = (): Scenario => converted(group('a'), group('b'));
+    const reduced = (): Scenario => converted(group('a', 'b'), group('a'));
 
     test('rolls when its member is replaced', () => {
       expect(stopsOf('a', run(replaced()))).toBe(inTurn);
     });
 
-    function withoutRevisions(script: string): Scenario {
-      const cluster = established(script);
-      for (const node of ['n1', 'n2', 'n3'])
-        for (const id of ['a', 'b']) cluster.editRecords(node, id, () => ({ other: {} }));
-      return cluster.replace(basics + group('a'));
-    }
-
     test('rolls when a member is removed', () => {
-      const cluster = withoutRevisions(group('a', 'b'));
+      const cluster = reduced();
       expect(stopsOf('b', run(cluster))).toBe(inTurn);
       expect(cluster.decide().clusterState.instanceById.has('b')).toBe(false);
     });
 
     test('keeps a removed member on the other nodes if the first instance fails without it', () => {
-      expect(stopsOf('b', run(withoutRevisions(group('a', 'b')), { 'start a n2': 1 }))).toBe('n2');
+      expect(stopsOf('b', run(reduced(), { 'start a n2': 1 }))).toBe('n2');
     });
 
     test('keeps the last instance if the replacement fails', () => {

@@ -23,7 +23,8 @@ const nodesOf = (histories: readonly History[]): ReadonlySet<Node> => new Set(hi
 const clockMarginSeconds = 10;
 
 /**
- * `histories` are all those of the removed resource. If its start has recorded no revision, the membership is inferred.
+ * `histories` are all those of the removed resource. If it started before its clone became a hot standby, it has no
+ * recorded revision, and the membership is inferred.
  */
 export function formerCloneIn(roots: readonly Instance[], histories: readonly History[]): Instance | undefined {
   const running = histories.filter(isRunning);
