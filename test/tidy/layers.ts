@@ -42,7 +42,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   compat: ['kernel', 'cib', 'pe', 'crm', 'api', 'language', 'admission', 'diagnostics', 'node', 'status'],
   linux: ['kernel', 'messaging', 'lrm'], // implements their cipher and process interfaces
   machine: ['kernel', 'cib', 'ra', 'api', 'diagnostics', 'procedures', 'services', 'linux'],
-  cli: ['kernel', 'cib', 'pe', 'ra', 'api', ...operations, 'takeover', 'machine'], // pe for "what if"
+  cli: ['kernel', 'cib', 'pe', 'ra', 'api', ...operations, 'takeover', 'linux', 'machine'], // pe for "what if"
   console: ['api'], // exposed to the network, so it has no cluster logic
   daemon: [...core, 'api', 'dlm', 'alerts', 'remote', ...operations, 'node', 'status', 'compat', 'linux', 'machine'],
   simulator: [...core, 'api', 'dlm', 'alerts', 'remote', ...operations, 'node', 'status'],

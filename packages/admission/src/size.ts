@@ -1,5 +1,6 @@
 /** Size limits: of one change, and of the CIB including the space that its status section will need. */
 import { type Cib, type Configuration, membersOf, type Resource } from '@systole/cib';
+import { formatBytes } from '@systole/kernel';
 import { isYes, values } from './lint/finding.ts';
 import { useFile } from './lint/identifiers.ts';
 import { cloneInstancesMax, warningShare } from './lint/instances.ts';
@@ -87,9 +88,6 @@ export function growthOf(before: Cib, after: Cib): CibSize {
     status: reserved + (before.status === after.status ? 0 : statusBytes(after) - statusBytes(before)),
   };
 }
-
-const formatBytes = (bytes: number): string =>
-  bytes >= 1024 * 1024 ? `${(bytes / 1024 / 1024).toFixed(1)} MiB` : `${Math.round(bytes / 1024)} KiB`;
 
 /** An error above the limit, a warning above 80 % of it. */
 export function sizeViolation({ configuration, status }: CibSize, bytesMax: number): Violation | undefined {

@@ -1,20 +1,15 @@
 /** Classifies the resources of a status report. It imports no code, so the console's page and the shell can load it cheaply. */
 import type { Replication } from '@systole/cib';
+import { formatBytes } from '@systole/kernel';
 
 /** Whether a resource is a fence device and not a service. `agent` is the full name, such as `stonith:fence_ipmilan`. */
 export const isFenceDevice = ({ agent }: { readonly agent?: string | undefined }): boolean =>
   agent?.startsWith('stonith:') === true;
 
-const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
-
 /** `45 s behind`, `1.5 MiB behind`. */
 export function describeLag({ lagSeconds, lagBytes }: Replication): string | undefined {
   if (lagBytes === undefined) return lagSeconds === undefined ? undefined : `${lagSeconds} s behind`;
-  const power = Math.max(
-    0,
-    byteUnits.findLastIndex((_, index) => lagBytes >= 1024 ** index),
-  );
-  return `${Number((lagBytes / 1024 ** power).toFixed(1))} ${byteUnits[power]} behind`;
+  return `${formatBytes(lagBytes)} behind`;
 }
 
 const replicationLabels: Readonly<Record<Replication['state'], string>> = {

@@ -4,12 +4,14 @@
  */
 export * from './agent-result.ts';
 export * from './brand.ts';
+export * from './canonical-ip.ts';
 export * from './counted.ts';
 export * from './defined.ts';
 export * from './diagnostic.ts';
 export * from './duration.ts';
 export * from './errors.ts';
 export * from './fencing-text.ts';
+export * from './format-bytes.ts';
 export * from './is-json.ts';
 export * from './queue-usage.ts';
 export type * from './quorum-memory.ts';

@@ -1,9 +1,9 @@
 /** Compares what Systole would do on each node with what keepalived has done, before and after the switch. */
 import type { KeepalivedFacts, NetworkState, RehearsedResource } from '@systole/api';
 import { type Cib, policyInput } from '@systole/cib';
+import { canonicalIp } from '@systole/kernel';
 import { schedule } from '@systole/pe';
 import {
-  canonical,
   heldAddresses,
   instancesOf,
   type KeepalivedNodes,
@@ -34,7 +34,7 @@ export function rehearsedOn(
     timeZone: 'UTC',
   }).placement;
   const placed = new Set(places.flatMap((place) => (place?.node?.name === node ? place.instance.configId : [])));
-  const held = new Set(heldAddresses(instancesOf(facts)).map(canonical));
+  const held = new Set(heldAddresses(instancesOf(facts)).map(canonicalIp));
   return resourcesOn(cib, node, now).filter((resource) => {
     const { id, root, agent, parameters } = resource;
     if (agent === 'vip') return [...managedAddresses([resource]).keys()].some((ip) => held.has(ip));
@@ -85,9 +85,9 @@ function addressDifferences(
   facts: KeepalivedFacts,
   { addresses }: NetworkState,
 ): readonly Difference[] {
-  const known = new Set(instancesOf(facts).flatMap((instance) => instance.addresses.map(({ ip }) => canonical(ip))));
+  const known = new Set(instancesOf(facts).flatMap((instance) => instance.addresses.map(({ ip }) => canonicalIp(ip))));
   return [...managedAddresses(resources)].flatMap(([ip, { nic, prefix }]) => {
-    const present = addresses.find((one) => canonical(one.ip) === ip && (nic === '' || one.nic === nic));
+    const present = addresses.find((one) => canonicalIp(one.ip) === ip && (nic === '' || one.nic === nic));
     if (present === undefined)
       return {
         subject: ip,
@@ -180,10 +180,10 @@ export function losses(before: KeepalivedNodes, after: KeepalivedNodes): readonl
   const present = (nodes: KeepalivedNodes): ReadonlySet<string> =>
     new Set(
       [...nodes.values()].flatMap(
-        ({ kernel }) => kernel?.addresses.filter(({ nic }) => nic !== 'lo').map(({ ip }) => canonical(ip)) ?? [],
+        ({ kernel }) => kernel?.addresses.filter(({ nic }) => nic !== 'lo').map(({ ip }) => canonicalIp(ip)) ?? [],
       ),
     );
-  const held = new Set([...before.values()].flatMap((facts) => heldAddresses(instancesOf(facts)).map(canonical)));
+  const held = new Set([...before.values()].flatMap((facts) => heldAddresses(instancesOf(facts)).map(canonicalIp)));
   const addresses = [...held.intersection(present(before)).difference(present(after))];
   const servers = [...before].flatMap(([node, { kernel }]) => {
     const [earlier, current] = [entriesOf(kernel?.table ?? []), entriesOf(after.get(node)?.kernel?.table ?? [])];

@@ -2,7 +2,7 @@
 import { configuredDevices } from '@systole/admission/lint/configured-fencing';
 import type { KeepalivedFacts, VrrpInstance } from '@systole/api';
 import { type Cib, clusterOption, type Configuration, isAddressAgent, policyInput } from '@systole/cib';
-import { readDuration } from '@systole/kernel';
+import { canonicalIp, readDuration } from '@systole/kernel';
 import { type Instance, parametersOn, readClusterState } from '@systole/pe';
 import { attributesOf, stateName } from './adoption.ts';
 
@@ -47,9 +47,6 @@ export const instancesOf = ({ running, saved }: KeepalivedFacts): readonly VrrpI
 export const heldAddresses = (instances: readonly VrrpInstance[]): readonly string[] =>
   instances.filter(({ state }) => state === 'MASTER').flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
 
-/** An IPv6 address has many spellings. */
-export const canonical = (ip: string): string => URL.parse(`http://[${ip}]`)?.hostname.slice(1, -1) ?? ip;
-
 interface ManagedAddress {
   /** Empty if the agent chooses it. */
   readonly nic: string;
@@ -64,7 +61,7 @@ export function managedAddresses(resources: readonly NodeResource[]): ReadonlyMa
     const entries = `${first} ${parameters.get('additional_ips') ?? ''}`;
     for (const [, ip = '', prefix, nic] of entries.matchAll(/([^\s/@]+)(?:\/(\d+))?(?:@([^\s:]+)\S*)?/gu)) {
       const length = Number(prefix ?? (ip.includes(':') ? 128 : 32));
-      managed.set(canonical(ip), { nic: nic ?? parameters.get('nic') ?? '', prefix: length });
+      managed.set(canonicalIp(ip), { nic: nic ?? parameters.get('nic') ?? '', prefix: length });
     }
   }
   return managed;
@@ -77,7 +74,7 @@ export function coverageProblems(cib: Cib, nodes: KeepalivedNodes, now: number):
     const managed = managedAddresses(resourcesOn(cib, node, now));
     return instancesOf(facts).flatMap(({ name, state, addresses }) =>
       addresses.flatMap(({ ip, nic }) => {
-        const configured = managed.get(canonical(ip))?.nic;
+        const configured = managed.get(canonicalIp(ip))?.nic;
         const subject = `${node}: ${ip} (vrrp_instance ${name})`;
         if (configured === undefined)
           return [`${subject} is not in the configuration; import keepalived's current files again, or add it`];

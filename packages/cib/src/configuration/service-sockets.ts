@@ -1,4 +1,5 @@
 /** Where a service accepts clients: the ports of its health checks, and whether its sockets would answer on an address. */
+import { canonicalIp } from '@systole/kernel';
 import type { Configuration } from '../model/configuration.ts';
 import { unconditionalValues } from '../options/read.ts';
 import { healthChecks } from './health-checks.ts';
@@ -23,7 +24,7 @@ export const isLoopback = (host: string): boolean => /^(?:localhost$|127\.|\[::1
 /** The host part of a URL, which has one spelling for each IPv6 address. An IPv4-mapped address becomes IPv4. */
 export function canonicalHost(address: string): string {
   const bare = address.replace(/^\[|\]$/g, '').replace(/^::ffff:(?=\d+\.)/i, '');
-  return bare.includes(':') ? (URL.parse(`http://[${bare}]`)?.hostname ?? address) : bare;
+  return bare.includes(':') ? `[${canonicalIp(bare)}]` : bare;
 }
 
 /** Undefined if there are no sockets. */

@@ -9,9 +9,9 @@ import { isAbsolute } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { SelfFencingReport } from '@systole/api';
 import { ignoreCodes, isJson, SystoleError, withErrorContext } from '@systole/kernel';
+import { replaceFile } from '@systole/linux/system/replace-file';
 import { type RunFailure, runFile } from '@systole/machine/system/run-file';
 import { type Document, parseDocument } from 'yaml';
-import { replaceFile } from '../host/replace-file.ts';
 import { table } from '../render/table.ts';
 import { pairArgument } from '../shell/arguments.ts';
 import type { Context } from '../shell/context.ts';
@@ -101,9 +101,9 @@ function readNodeFile(context: Context): NodeFile {
  * Replaces the file atomically. After a power failure the daemon must find either the old or the new file, or it cannot
  * start.
  */
-function writeNodeFile(context: Context, { path, document, isJson: staysJson }: NodeFile): void {
+async function writeNodeFile(context: Context, { path, document, isJson: staysJson }: NodeFile): Promise<void> {
   const text = staysJson ? `${JSON.stringify(document.toJS(), undefined, 2)}\n` : document.toString();
-  replaceFile(path, text);
+  await replaceFile(path, text);
   context.answer(
     settingsOf(document),
     `wrote ${path}; the change applies when the daemon starts. If it is running, restart it: systole cluster restart`,
@@ -179,7 +179,7 @@ function diskText({ disk, header, slots = [], problem }: Found, live: SelfFencin
   return rows.length === 0 ? `${head}\n  no slots are allocated` : `${head}\n${table(rows, '  ')}`;
 }
 
-export function configure(context: Context, args: readonly string[]): void {
+export async function configure(context: Context, args: readonly string[]): Promise<void> {
   const file = readNodeFile(context);
   const pairs = args.filter((word) => word !== 'show').map(pairArgument);
   if (pairs.length === 0) {
@@ -202,7 +202,7 @@ export function configure(context: Context, args: readonly string[]): void {
     else file.document.setIn(place, value);
   }
   checkNodeFile(context, file.path, file.document.toString(), readFileSync(file.path, 'utf8'));
-  writeNodeFile(context, file);
+  await writeNodeFile(context, file);
 }
 
 const timeNames: Readonly<Record<string, keyof Times>> = {
@@ -254,10 +254,10 @@ export async function addDevices(context: Context, words: readonly string[]): Pr
     }
   }
   file.document.setIn(['disks', 'devices'], devices);
-  writeNodeFile(context, file);
+  await writeNodeFile(context, file);
 }
 
-export function removeDevices(context: Context, removed: readonly string[]): void {
+export async function removeDevices(context: Context, removed: readonly string[]): Promise<void> {
   const file = readNodeFile(context);
   const devices = devicesOf(file.document);
   const unknown = removed.find((path) => !devices.includes(path));
@@ -266,7 +266,7 @@ export function removeDevices(context: Context, removed: readonly string[]): voi
   const left = devices.filter((path) => !removed.includes(path));
   if (left.length === 0) file.document.delete('disks');
   else file.document.setIn(['disks', 'devices'], left);
-  writeNodeFile(context, file);
+  await writeNodeFile(context, file);
 }
 
 export async function message(context: Context, [node = '', text = '']: readonly string[]): Promise<number> {
@@ -294,5 +294,5 @@ export async function purge(context: Context): Promise<void> {
   )
     return;
   for (const name of ['watchdog', 'watchdog_module', 'watchdog_timeout', 'disks']) file.document.delete(name);
-  writeNodeFile(context, file);
+  await writeNodeFile(context, file);
 }

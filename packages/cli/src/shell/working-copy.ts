@@ -8,14 +8,14 @@ import { hostname } from 'node:os';
 import type { ChangeRequest, StatusReport } from '@systole/api';
 import { Client, routes, type Transport, type TransportRequest } from '@systole/api/client';
 import { afterConfigurationChange, applyChange, type Cib, exportCib, formatVersion, policyInput } from '@systole/cib';
-import { defined, SystoleError, withErrorContext } from '@systole/kernel';
+import { defined, SystoleError } from '@systole/kernel';
 import { version as ownVersion } from '@systole/kernel/version';
+import { replaceFile } from '@systole/linux/system/replace-file';
 import { readClusterState, reportStatus, resourceRows } from '@systole/pe';
 import { decodeText } from '@systole/language/text/decode';
 import { readCibXml } from './cib-xml.ts';
 import { ignoreRequestError } from './failure.ts';
 import { readShadow, writeShadow } from './shadow-copies.ts';
-import { replaceFile } from '../host/replace-file.ts';
 import { clusterTimeZone } from '../host/time-zone.ts';
 
 /** Identifies the copy in use. */
@@ -50,12 +50,14 @@ function readCibFile(file: string): Cib {
   return readCibXml(text, file).cib;
 }
 
-function writeCopy(copy: CopyInUse, cib: Cib): void {
+async function writeCopy(copy: CopyInUse, cib: Cib): Promise<void> {
   if ('shadow' in copy) {
     writeShadow(copy.shadow, cib);
     return;
   }
-  withErrorContext('failed', `cannot write ${copy.file}`, () => replaceFile(copy.file, exportCib(cib)));
+  await replaceFile(copy.file, exportCib(cib)).catch((error: Error) => {
+    throw new SystoleError('failed', `cannot write ${copy.file}: ${error.message}`, { cause: error });
+  });
 }
 
 /** Serves a request from the copy. Reads that the copy cannot serve, such as the history, are passed on to `live`. */
@@ -65,21 +67,21 @@ export async function requestOfCopy(
   request: TransportRequest,
 ): ReturnType<Transport['request']> {
   const isStatus = request.method === 'GET' && request.path === routes.getStatus.path;
-  const answer = isStatus ? statusOf(readCopy(copy), await peerIdentity(live)) : answerFrom(copy, request);
+  const answer = isStatus ? statusOf(readCopy(copy), await peerIdentity(live)) : await answerFrom(copy, request);
   if (answer !== undefined) return { status: 200, body: JSON.stringify(answer) };
   if (request.method === 'POST') throw refusal(copy);
   return await live.request(request);
 }
 
-function answerFrom(copy: CopyInUse, { method, path, body = '' }: TransportRequest): unknown {
+async function answerFrom(copy: CopyInUse, { method, path, body = '' }: TransportRequest): Promise<unknown> {
   if (method === 'POST')
-    return path === routes.changeConfiguration.path ? change(copy, JSON.parse(body) as ChangeRequest) : undefined;
+    return path === routes.changeConfiguration.path ? await change(copy, JSON.parse(body) as ChangeRequest) : undefined;
   if (path === routes.getCib.path) return { cib: readCopy(copy) };
   // Changing a copy triggers no actions, so there is nothing to wait for.
   return path.startsWith(routes.waitUntilIdle.path) ? { isIdle: true } : undefined;
 }
 
-function change(copy: CopyInUse, request: ChangeRequest): unknown {
+async function change(copy: CopyInUse, request: ChangeRequest): Promise<unknown> {
   const before = readCopy(copy);
   const changed = applyChange(before, request.change);
   if (!changed.ok)
@@ -87,7 +89,7 @@ function change(copy: CopyInUse, request: ChangeRequest): unknown {
       details: { conflicts: changed.error },
     });
   const version = afterConfigurationChange(before.version);
-  writeCopy(copy, { ...changed.value, version });
+  await writeCopy(copy, { ...changed.value, version });
   return { version, text: formatVersion(version) };
 }
 

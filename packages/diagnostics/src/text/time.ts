@@ -28,10 +28,3 @@ export function formatSpan(milliseconds: number): string {
   if (hours > 0) return `${hours}h ${minutes}min`;
   return minutes > 0 ? `${minutes}min ${seconds % 60}s` : `${seconds}s`;
 }
-
-/** `312 B`, `4.2 KB`, `112 KB`, `1.3 MB`. */
-export function formatBytes(bytes: number): string {
-  if (bytes < 1024) return `${bytes} B`;
-  const [amount, unit] = bytes < 1024 * 1024 ? [bytes / 1024, 'KB'] : [bytes / (1024 * 1024), 'MB'];
-  return `${amount < 10 ? amount.toFixed(1) : Math.round(amount)} ${unit}`;
-}

@@ -4,10 +4,11 @@
  * Without the package, a drop-in that is left behind therefore has no effect. `ra/drivers/systemd-unit` unlocks a unit to start it.
  */
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { glob, mkdir, readdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
+import { glob, mkdir, readdir, readFile, rm, rmdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { guardDirectory } from '@systole/diagnostics/findings/unit-hazards';
 import { ignoreCodes } from '@systole/kernel';
+import { replaceFile } from '@systole/linux/system/replace-file';
 import { reloadUnits } from '../system/systemctl.ts';
 
 export const guardDropInOf = (unit: string): string => `/etc/systemd/system/${unit}.d/50-systole-guard.conf`;
@@ -100,8 +101,7 @@ export class GuardDropIns {
       if ((await readFile(path, 'utf8').catch(ignoreCodes('ENOENT'))) === dropInText(unit)) continue;
       await mkdir(dirname(path), { recursive: true });
       // A full disk or a power cut must not leave an empty drop-in.
-      await writeFile(`${path}.new`, dropInText(unit), { flush: true, mode: 0o644 });
-      await rename(`${path}.new`, path);
+      await replaceFile(path, dropInText(unit), 0o644);
       needsReload = true;
     }
     if (needsReload) await reloadUnits();

@@ -1,6 +1,6 @@
 /** What an operator asks of `service add` or `service set`. */
 import type { VolumeProtection } from '@systole/cib';
-import { isIP, SocketAddress } from 'node:net';
+import { canonicalIp } from '@systole/kernel';
 import type { Setting, Settings } from './settings.ts';
 
 export interface StorageRequest {
@@ -26,7 +26,4 @@ export interface ServiceRequest {
 export const diskOn = ({ disks }: StorageRequest, node: string): string | undefined =>
   (disks.find((one) => one.node === node) ?? disks.find((one) => one.node === undefined))?.path;
 
-const canonical = (address: string): string =>
-  isIP(address) === 6 ? new SocketAddress({ address, family: 'ipv6' }).address : address;
-
-export const isSameIp = (a: string, b: string): boolean => canonical(a) === canonical(b);
+export const isSameIp = (a: string, b: string): boolean => canonicalIp(a) === canonicalIp(b);

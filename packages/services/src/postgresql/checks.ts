@@ -1,4 +1,5 @@
 /** Decides whether a server is ready for `postgresql setup`, before anything is changed or stopped. */
+import { formatBytes } from '@systole/kernel';
 import { admitsClients, rulesWithoutScram, trustingRules, withTlsOnly } from './hba.ts';
 
 export interface Verdict {
@@ -54,8 +55,6 @@ const freeBytesMin = 64 * 2 ** 20;
 
 const when = (isTrue: boolean, text: string): readonly string[] => (isTrue ? [text] : []);
 
-const mebibytes = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} MiB`;
-
 const scramProblems = (hba: string, user: string, alternative: string): readonly string[] =>
   rulesWithoutScram(hba, user).map(
     (rule) =>
@@ -92,7 +91,7 @@ export function checkPrimary(facts: PrimaryFacts): Verdict {
         ),
       ),
       ...(facts.isTlsRequired ? scramProblems(hba, user, 'use --no-tls') : []),
-      ...when(facts.freeBytes < freeBytesMin, `${data} has only ${mebibytes(facts.freeBytes)} of free disk space`),
+      ...when(facts.freeBytes < freeBytesMin, `${data} has only ${formatBytes(facts.freeBytes)} of free disk space`),
       ...when(
         facts.hasRole && !facts.hasPassword,
         `the role ${user} exists, but its password is unknown; add the line "*:*:*:${user}:PASSWORD" to ~postgres/.pgpass`,
@@ -211,7 +210,7 @@ export function checkStandby(facts: StandbyFacts): Verdict {
     // A file system may compress the data.
     risks: when(
       freeBytes < neededBytes,
-      `the copy needs ${mebibytes(neededBytes)} of disk space, but only ${mebibytes(freeBytes)} are free`,
+      `the copy needs ${formatBytes(neededBytes)} of disk space, but only ${formatBytes(freeBytes)} are free`,
     ),
     warnings: [
       ...when(

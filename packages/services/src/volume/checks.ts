@@ -1,7 +1,7 @@
 /** Chooses the nodes of a new volume from the members' surveys, and judges whether they can hold it. */
 import type { DirectoryFacts, DiskFacts, StorageSurvey } from '@systole/api';
 import { type Volume, type VolumeCopy, volumeSizeMib, type VolumeProtection } from '@systole/cib';
-import { indented, sh, type SystoleError } from '@systole/kernel';
+import { formatBytes, indented, sh, type SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/text/suggest';
 import { refused } from '@systole/procedures/run';
 import { byText } from '../by-text.ts';
@@ -29,9 +29,6 @@ const overheadMib = 48;
 /** Clear of the numbers that DRBD's manual uses in its examples. */
 const [firstMinor, firstPort] = [100, 7800];
 
-export const formatSize = (bytes: number): string =>
-  bytes < 1024 * mib ? `${Math.ceil(bytes / mib)} MiB` : `${(bytes / mib / 1024).toFixed(1)} GiB`;
-
 const total = ({ storage }: StorageNode, key: 'files' | 'bytes'): number =>
   storage.directories.reduce((sum, one) => sum + one[key], 0);
 
@@ -42,14 +39,14 @@ export function describeData(node: StorageNode): string {
   const modifiedAt = Math.max(...node.storage.directories.map((one) => one.modifiedAt));
   const time = `${new Date(modifiedAt).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
   const files = total(node, 'files');
-  return `${files} ${files === 1 ? 'file' : 'files'}, ${formatSize(total(node, 'bytes'))}, last modified ${time}`;
+  return `${files} ${files === 1 ? 'file' : 'files'}, ${formatBytes(total(node, 'bytes'))}, last modified ${time}`;
 }
 
 export const diskOf = (request: StorageRequest, { node, storage }: StorageNode): DiskFacts | undefined =>
   storage.disks.find(({ path }) => path === diskOn(request, node));
 
 export const describeSpares = (nodes: readonly StorageNode[]): readonly string[] =>
-  byText(nodes, ({ storage }) => storage.spares.map(({ path, bytes }) => `${path} (${formatSize(bytes)}) is unused`));
+  byText(nodes, ({ storage }) => storage.spares.map(({ path, bytes }) => `${path} (${formatBytes(bytes)}) is unused`));
 
 /** The source is never guessed: it is the only node with data, or the only one on which the service is using its data. */
 function sourceOf(request: StorageRequest, nodes: readonly Candidate[]): Candidate | undefined {
@@ -113,8 +110,8 @@ export function capacityProblems(disk: DiskFacts | undefined, sizeMib: number, d
   if (disk === undefined || disk.problem !== undefined) return [];
   const metadataBytes = deviceBytes / 32_768 + 36 * 1024;
   if (sizeOf([disk]) >= sizeMib && disk.bytes >= deviceBytes + metadataBytes) return [];
-  const size = formatSize(Math.max(sizeMib * mib, deviceBytes));
-  return [`${disk.path} has ${formatSize(disk.bytes)}, which is too small for a volume of ${size} and its metadata`];
+  const size = formatBytes(Math.max(sizeMib * mib, deviceBytes));
+  return [`${disk.path} has ${formatBytes(disk.bytes)}, which is too small for a volume of ${size} and its metadata`];
 }
 
 interface Surroundings {
@@ -158,7 +155,7 @@ export function storageProblems(
     ...source.storage.directories.flatMap(ofDirectory),
     ...(isTooSmall
       ? [
-          `the data needs a volume of ${formatSize(neededMib * mib)}, but the smaller disk has only ${formatSize(Math.min(...disks.map((disk) => disk?.bytes ?? 0)))}`,
+          `the data needs a volume of ${formatBytes(neededMib * mib)}, but the smaller disk has only ${formatBytes(Math.min(...disks.map((disk) => disk?.bytes ?? 0)))}`,
         ]
       : []),
   ];

@@ -1,7 +1,7 @@
 /** Chooses the nodes of a new volume, finds what speaks against it, and describes the volume that would be created. */
 import type { StatusReport } from '@systole/api';
 import { clusterOption, type Configuration, type Volume, type VolumeProtection, volumesOf } from '@systole/cib';
-import { indented, sh } from '@systole/kernel';
+import { formatBytes, indented, sh } from '@systole/kernel';
 import type { ClusterSettings } from '@systole/procedures/host';
 import { refused } from '@systole/procedures/run';
 import { byText } from '../by-text.ts';
@@ -17,7 +17,6 @@ import {
   describeData,
   describeSpares,
   diskOf,
-  formatSize,
   freeNumbers,
   hasData,
   mib,
@@ -169,7 +168,7 @@ export function planSetup(choice: SetupChoice, { suffix, ids }: Fresh): VolumePl
   };
   const kept = pair.filter((one) => one.storage.directories.some(({ exists }) => exists)).map(({ node }) => node);
   const steps = [
-    `create the volume ${volume.clone} of ${formatSize(sizeMib * mib)} on ${pair.map(({ node }) => `${diskOn(storage, node)} of ${node}`).join(' and ')}, replicated over TCP port ${numbers.port}${volume.encrypt === true ? ', encrypted with IPsec' : ''}`,
+    `create the volume ${volume.clone} of ${formatBytes(sizeMib * mib)} on ${pair.map(({ node }) => `${diskOn(storage, node)} of ${node}`).join(' and ')}, replicated over TCP port ${numbers.port}${volume.encrypt === true ? ', encrypted with IPsec' : ''}`,
     `copy ${directories.join(', ')} from ${from.node} (${describeData(from)}) to the volume, while ${name} is stopped`,
     ...candidates
       .filter((one) => one !== from && hasData(one))

@@ -143,7 +143,7 @@ describe('the checks', () => {
 
   test('name each problem and its node', () => {
     expect(problems(candidate('n1', data))).toBe('');
-    expect(problems(candidate('n1', { bytes: 1000 * mib }))).toMatch(/the smaller disk has only 1.0 GiB/);
+    expect(problems(candidate('n1', { bytes: 1000 * mib }))).toMatch(/the smaller disk has only 1 GiB/);
     expect(problems(candidate('n1', { exists: false }))).toMatch(/on n1: \/var\/lib\/wiki does not exist/);
     expect(problems(candidate('n1', { writers: ['cron'] }))).toMatch(/on n1: cron is writing/);
     expect(problems(candidate('n1'), candidate('n2', {}, { missing: ['no module'] }))).toBe('on n2: no module');
@@ -155,7 +155,7 @@ describe('the checks', () => {
   test("require a replacement disk to hold DRBD's device, which can be larger than the file system", () => {
     const problemsWith = (sizeMib: number) => capacityProblems({ ...disk, bytes: sizeMib * mib }, 382, 460_748 * 1024);
     expect(problemsWith(450)).toEqual([]);
-    expect(problemsWith(384).join()).toMatch(/too small for a volume of 450 MiB/);
+    expect(problemsWith(384).join()).toMatch(/too small for a volume of 449.9 MiB/);
   });
 
   test('compare only the accounts that own data', () => {

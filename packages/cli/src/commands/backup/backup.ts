@@ -2,12 +2,12 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { emptyCib, exportCib } from '@systole/cib';
-import { SystoleError, withErrorContext } from '@systole/kernel';
+import { SystoleError } from '@systole/kernel';
+import { replaceFile } from '@systole/linux/system/replace-file';
 import { parentsOf } from '@systole/machine/system/parents';
 import { parse } from 'yaml';
 import type { Context } from '../../shell/context.ts';
 import { nodeFilePath } from '../../shell/node-file.ts';
-import { replaceFile } from '../../host/replace-file.ts';
 import { secretsDirectory } from '../../host/secret-files.ts';
 import { type ArchivedEntry, type ArchivedFile, packBackup } from './archive.ts';
 import { ownershipOf } from './ownership.ts';
@@ -74,11 +74,13 @@ function directoriesOf(files: readonly ArchivedFile[], directory: string): reado
 }
 
 /** Replaces an earlier backup only once the new one is complete. */
-function writeArchive(file: string, bytes: Uint8Array): void {
-  withErrorContext('failed', `cannot write ${file}`, () => {
+async function writeArchive(file: string, bytes: Uint8Array): Promise<void> {
+  try {
     if (statSync(file, { throwIfNoEntry: false })?.isFile() === false) throw new Error('it is not a regular file');
-    replaceFile(file, bytes, 0o600);
-  });
+    await replaceFile(file, bytes, 0o600);
+  } catch (error) {
+    throw new SystoleError('failed', `cannot write ${file}: ${(error as Error).message}`, { cause: error });
+  }
 }
 
 export async function backup(context: Context, [file = '']: readonly string[]): Promise<void> {
@@ -112,7 +114,7 @@ export async function backup(context: Context, [file = '']: readonly string[]): 
   const what = `configuration ${cibVersion} of cluster ${cluster}, and the settings, keys and secrets of ${node}, to ${file}`;
   if (context.options.isDryRun) return context.answer({ ...facts, isDryRun: true }, `would save ${what}`);
   const ownerships = { directories: directoriesOf(files, directory), settingsOwnership: ownershipOf(statSync(path)) };
-  writeArchive(
+  await writeArchive(
     file,
     packBackup({
       cluster,

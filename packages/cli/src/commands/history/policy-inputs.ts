@@ -4,9 +4,9 @@
  */
 import { existsSync } from 'node:fs';
 import type { GatheredPart, InputRow } from '@systole/api';
-import { SystoleError } from '@systole/kernel';
+import { formatBytes, SystoleError } from '@systole/kernel';
 import { table } from '../../render/table.ts';
-import { formatBytes, formatTime } from '@systole/diagnostics/text/time';
+import { formatTime } from '@systole/diagnostics/text/time';
 import {
   chooseTransition,
   type TimelineRow,

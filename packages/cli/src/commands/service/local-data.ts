@@ -1,11 +1,10 @@
 /** Makes the operator say where a service that runs on one node at a time keeps its data. What the nodes find is only a suggestion. */
-import { printable, sh } from '@systole/kernel';
+import { formatBytes, printable, sh } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import type { Surveys } from '@systole/services/definition/preflight';
 import type { ServiceRequest } from '@systole/services/definition/request';
 import { declaredStorage } from '@systole/services/definition/settings';
 import { isAnonymousVolume } from '@systole/services/state/service-data';
-import { formatSize } from '@systole/services/volume/checks';
 import { foundDirectories } from '@systole/services/volume/setup-choice';
 import type { Context } from '../../shell/context.ts';
 import { anyProgram, survey } from '../../shell/survey.ts';
@@ -71,7 +70,7 @@ export async function withDataChoice(
   if (disk !== undefined)
     answers.push([
       'replicate',
-      `replicate it between two nodes, on their unused disk ${disk.path} (${formatSize(disk.bytes)})`,
+      `replicate it between two nodes, on their unused disk ${disk.path} (${formatBytes(disk.bytes)})`,
     ]);
   const answer = await terminal.ask(
     `${found}${listOf(answers)}\nWhere does ${name} keep its data?`,

@@ -1,7 +1,7 @@
 /** `systole service set --data` and `--grow`: gives an existing service a replicated volume, and enlarges it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Cib, dataNodeOf, resourceIdOf, type Volume, type VolumeProtection } from '@systole/cib';
-import { defined, indented, SystoleError } from '@systole/kernel';
+import { defined, formatBytes, indented, SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { stateOf } from '@systole/procedures/services';
 import { byText } from '@systole/services/by-text';
@@ -11,7 +11,7 @@ import { assign } from '@systole/services/definition/draft-edits';
 import type { StorageRequest } from '@systole/services/definition/request';
 import { readSettings } from '@systole/services/definition/settings';
 import { needVolume, serviceNamed } from '@systole/services/parts';
-import { formatSize, mib, sizeOf } from '@systole/services/volume/checks';
+import { mib, sizeOf } from '@systole/services/volume/checks';
 import { withVolume } from '@systole/services/volume/definition';
 import { describeVolume, onDataNodes, setupOf } from '@systole/services/volume/plan';
 import { present } from '../../host/time-zone.ts';
@@ -99,9 +99,9 @@ export async function grow(context: Context, name: string): Promise<Outcome> {
   const problems = byText(disks, ({ disk }) => (disk ? [] : ['its disk is not attached; see: systole status']));
   needNoProblems(context, `grow the volume of ${name}`, problems, []);
   const sizeMib = sizeOf(disks.map(({ disk }) => disk));
-  const [from, to] = [volume.sizeMib, sizeMib].map((size) => formatSize(size * mib));
+  const [from, to] = [volume.sizeMib, sizeMib].map((size) => formatBytes(size * mib));
   if (sizeMib <= volume.sizeMib) {
-    const sizes = byText(disks, ({ disk }) => [`${disk?.path} has ${formatSize(disk?.bytes ?? 0)}`]);
+    const sizes = byText(disks, ({ disk }) => [`${disk?.path} has ${formatBytes(disk?.bytes ?? 0)}`]);
     return {
       facts: { changed: false },
       text: `The volume of ${name} already fills the smaller disk. To grow it, enlarge the disks on both nodes first:${indented(sizes)}`,

@@ -40,7 +40,7 @@ describe('history peinputs', () => {
   };
 
   test('lists all or some saved inputs, with the node that has them', async () => {
-    expect(await listed()).toMatch(/^1 +\S+ \S+ +n1 +tr_1 +1\.2 KB\n2 .*\n3 .*tr_3 .*\n$/);
+    expect(await listed()).toMatch(/^1 +\S+ \S+ +n1 +tr_1 +1\.2 KiB\n2 .*\n3 .*tr_3 .*\n$/);
     expect((await listed('2:3')).split('\n')).toHaveLength(3);
     expect((await listed('1', '3')).match(/tr_\d/g)).toEqual(['tr_1', 'tr_3']);
     expect(await listed('2', 'v')).toMatch(/complete +the weather/);

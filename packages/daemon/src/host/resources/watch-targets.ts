@@ -1,7 +1,7 @@
 /** Lists this machine's addresses and mounts, and matches them against a resource's parameters. */
 import { readFileSync } from 'node:fs';
-import { isIPv6, SocketAddress } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { canonicalIp } from '@systole/kernel';
 
 export interface WatchTarget {
   readonly kind: 'address' | 'mount';
@@ -40,8 +40,7 @@ function mounts(): readonly WatchTarget[] {
 /** Normalizes a parameter value, which may have a prefix length, a different IPv6 notation or a trailing slash. */
 const nameIn = (value: string): string => {
   if (value.startsWith('/')) return value.replace(/(?<=.)\/+$/, '');
-  const address = value.replace(/\/\d+$/, '');
-  return isIPv6(address) ? new SocketAddress({ address, family: 'ipv6' }).address : address;
+  return canonicalIp(value.replace(/\/\d+$/, ''));
 };
 
 /** The entries of a list of addresses, each of which may be followed by `@INTERFACE`. */

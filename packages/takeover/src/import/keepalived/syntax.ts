@@ -2,7 +2,8 @@
  * Parses keepalived's lines into a tree of directives. Each directive records whether the import has read it, so that
  * `unused.ts` can report all others and nothing is dropped silently.
  */
-import { isIP, SocketAddress } from 'node:net';
+import { isIP } from 'node:net';
+import { canonicalIp } from '@systole/kernel';
 import { malformed, type Place, type Report } from '../report.ts';
 import type { Line } from './preprocess.ts';
 
@@ -118,7 +119,7 @@ export class Directive implements Place {
 
   toAddress(text: string): string {
     if (isIP(text) === 0) throw malformed(this, `"${text}" is not an IP address`);
-    return isIP(text) === 6 ? new SocketAddress({ address: text, family: 'ipv6' }).address : text;
+    return canonicalIp(text);
   }
 
   /** The word after an option such as `dev`. */
