@@ -91,6 +91,10 @@ export function literalValue({ quoting, source, value }: Assignment): string {
   return quoting === 'none' ? source : source.slice(1, -1);
 }
 
+/** What looks like a comment is part of the value, as for systemd. */
+export const hasTrailingComment = ({ quoting, source }: Assignment): boolean =>
+  quoting === 'none' && /[ \t]#/.test(source);
+
 /** For settings, where a probable mistake is reported instead of being passed on. */
 export function checkedEnvironment(text: string): {
   readonly variables: Readonly<Record<string, string>>;

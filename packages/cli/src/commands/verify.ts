@@ -20,7 +20,7 @@ function readAny(context: Context, file: string): Configuration {
   if (file !== '-' && !existsSync(file)) throw new SystoleError('notFound', `the file ${file} does not exist`);
   const text = file === '-' ? context.terminal.readInput() : decodeText(readFileSync(file), file);
   if (!/^\s*</.test(text)) {
-    const session = new Session(emptyCib.configuration, { readFile: (path) => readFileSync(path, 'utf8') });
+    const session = new Session(emptyCib.configuration, { readFile: (path) => decodeText(readFileSync(path), path) });
     session.load(text, file, 'update');
     return session.draft.finish();
   }

@@ -106,6 +106,9 @@ export function readSettings<Schema extends TSchema>(
   const document = parseDocument(content, { lineCounter: lines, prettyErrors: false });
   const place = (offset: number | undefined): string =>
     offset === undefined ? path : `${path}:${lines.linePos(offset).line}`;
+  // Decoding has replaced the invalid bytes. They are harmless in a comment.
+  const undecoded = content.search(/^[^#\n]*\ufffd/m);
+  if (undecoded !== -1) return fail([`${place(undecoded)}: the text is not UTF-8; save the file as UTF-8`]);
   const [broken] = document.errors;
   // Later syntax errors are usually consequences of the first.
   if (broken !== undefined) return fail([`${place(broken.pos[0])}: invalid YAML: ${broken.message}`]);

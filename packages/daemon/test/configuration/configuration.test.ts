@@ -81,6 +81,15 @@ describe('the configuration file', () => {
     ]);
   });
 
+  test('is rejected if anything but a comment is not UTF-8', () => {
+    const savedAs = (encoding: BufferEncoding, text: string) => problems(Buffer.from(text, encoding).toString());
+    expect(savedAs('latin1', `${least}state: /srv/zürich\n`)).toEqual([
+      expect.stringContaining(':6: the text is not UTF-8'),
+    ]);
+    expect(savedAs('utf16le', `\ufeff${least}`)).toEqual([expect.stringContaining(':1: the text is not UTF-8')]);
+    expect(savedAs('latin1', `# Zürich\n${least}state: /srv # Zürich\n`)).toEqual([]);
+  });
+
   test('is rejected if it is not valid YAML', () => {
     expect(problems('cluster: [demo\n')[0]).toMatch(/systole\.yaml:\d/);
   });

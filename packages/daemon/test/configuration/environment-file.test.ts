@@ -22,6 +22,18 @@ test('an invalid line is identified by its number and never quoted', () => {
   expect(JSON.stringify(result)).not.toContain('hunter2');
 });
 
+test.for(['latin1', 'utf16le'] as const)('a value in %s is refused instead of being changed', (encoding) => {
+  writeFileSync(join(directory, encoding), 'PASSWORD=grün\n', encoding);
+  expect(read(encoding)).toEqual({ ok: false, error: [expect.stringMatching(/is not UTF-8 \(.*:1\)/)] });
+});
+
+test('a comment may have any encoding, and one after a value is reported', () => {
+  writeFileSync(join(directory, 'comments'), '# Zürich\nREGION=eu # main\nA="b # c"\n', 'latin1');
+  expect(read('comments')).toMatchObject({
+    value: { environment: { REGION: 'eu # main' }, warnings: [expect.stringMatching(/part of a value \(.*:2\)/)] },
+  });
+});
+
 test('a missing environment file is an error', () => {
   expect(read('absent')).toEqual({ ok: false, error: [expect.stringMatching(/:4: environment_file cannot be read/)] });
 });

@@ -1,7 +1,7 @@
 /** Converts the environment file on standard input to shell commands. Warnings never quote a line, which may hold a secret. */
 import { readFileSync } from 'node:fs';
 import process from 'node:process';
-import { literalValue, parseCommandEnvironment } from '../../src/environment-file.ts';
+import { hasTrailingComment, literalValue, parseCommandEnvironment } from '../../src/environment-file.ts';
 
 const warn = (line: number, text: string): void =>
   void process.stderr.write(`warning: line ${line} of the environment file ${text}\n`);
@@ -19,7 +19,7 @@ const commands = assignments.map((assignment) => {
       line,
       'has a backslash that systemd would remove, but Systole keeps; put the value in single quotes, without escapes',
     );
-  if (quoting === 'none' && /[ \t]#/.test(assignment.source))
+  if (hasTrailingComment(assignment))
     warn(
       line,
       'has a # after its value, which is kept, as by systemd; put a comment on its own line, or the value in quotes',
