@@ -8,14 +8,18 @@ import { notHere } from './cluster.ts';
 
 const poll = { timeout: 90_000, interval: 2000 };
 
-/** Each start leaves the name of its node in the service's data. The unit `idle` never writes any. */
+/** Each start leaves the name of its node in the service's data. `ledger` has its data on a mount, and `idle` never writes any. */
 const install = String.raw`
 cd /etc/systemd/system
 for name in notes ledger; do
-  printf '%s\n' [Service] StateDirectory=$name "ExecStart=/bin/sh -c 'hostname >>/var/lib/$name/starts; exec sleep infinity'" >$name.service
+  printf '%s\n' [Service] "ExecStart=/bin/sh -c 'hostname >>/var/lib/$name/starts; exec sleep infinity'" >$name.service
 done
+echo StateDirectory=notes >>notes.service
 printf '%s\n' [Service] StateDirectory=idle 'ExecStart=/bin/sleep infinity' >idle.service
-systemctl daemon-reload`;
+mkdir /srv/disk /var/lib/ledger
+echo '/srv/disk /var/lib/ledger none bind,nofail' >>/etc/fstab
+systemctl daemon-reload
+mount /var/lib/ledger`;
 
 const byHand = ['ledger', 'idle'].map(
   (name) => `primitive ${name} systemd:${name} op monitor interval=5s\nlocation ${name}-home ${name} 100: n2`,
@@ -27,6 +31,10 @@ describe('local data', skipIf(tooSlow, notHere, needs('dpkg-deb', '/lib/systemd/
     await cluster.onAll(install);
     await cluster.form();
     await cluster.configure(['property fencing-enabled=false', ...byHand].join('\n'));
+    const first = await cluster.sh(
+      'n1',
+      `systole history configurations | awk '/commit/ { epoch = $1 } END { print epoch }'`,
+    );
     const outputOf = async (node: string, script: string): Promise<string> =>
       (await cluster.trySh(node, script)).stdout;
     const status = async (): Promise<string> => (await outputOf('n1', 'systole status')).replaceAll(/\s+/gu, ' ');
@@ -37,13 +45,31 @@ describe('local data', skipIf(tooSlow, notHere, needs('dpkg-deb', '/lib/systemd/
       code: 1,
       stdout: expect.stringContaining('--data /var/lib/notes --disk DEVICE'),
     });
+    const show = (): Promise<string> => outputOf('n1', 'systole configure show');
+    const record = /^(?=.*data-node=n2)(?=.*data-mounts="\/var\/lib\/ledger")/su;
+    await expect.poll(show, poll).toMatch(record);
+
+    // Going back neither drops the record nor removes a protection, and an undo reverts it.
+    await cluster.sh(
+      'n1',
+      'systole --force configure property enable-acl=true && systole resource meta idle set note later',
+    );
+    await cluster.sh('n1', `systole --wait history restore ${first}`);
+    expect(await show()).toMatch(record);
+    expect(await show()).toMatch(/^(?=.*enable-acl=true)(?!.*note=later)/su);
+    expect(await cluster.sh('n1', 'systole configure undo')).toContain(`undone: history restore ${first}`);
+    expect(await show()).toContain('note=later');
+
     await cluster.sh('n2', 'systole service add notes --unit notes --local-data');
-    await expect.poll(() => outputOf('n1', 'systole configure show ledger'), poll).toContain('data-node=n2');
     expect(await startsOn('n2')).toBe('n2\nn2\n');
     expect(await outputOf('n1', 'systole --force resource move ledger n1')).toContain('ledger cannot leave n2');
 
     await cluster.sh('n1', 'systole --wait configure delete ledger-home && systole --wait resource restart ledger');
-    await cluster.sh('n1', 'systole --wait resource stop ledger && systole --wait resource start ledger');
+    await cluster.sh('n1', 'systole --wait resource stop ledger');
+    await cluster.sh('n2', 'umount /var/lib/ledger');
+    expect(await outputOf('n1', 'systole --wait resource start ledger')).toContain('/var/lib/ledger is not mounted');
+    expect(await cluster.sh('n2', 'ls /var/lib/ledger && mount /var/lib/ledger')).toBe('');
+    await cluster.sh('n1', 'systole --wait resource cleanup ledger');
     await cluster.sh('n1', 'systole --force --wait cluster stop --all');
     for (const node of cluster.nodes)
       await expect.poll(() => outputOf(node, 'systemctl is-active systoled'), poll).toBe('inactive\n');

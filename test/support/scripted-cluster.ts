@@ -346,7 +346,7 @@ function readCall(started: StartProcess, isAlert: boolean): Pick<Call, 'kind' | 
   const [program = '', argument = ''] = argv;
   if (program.endsWith('/require-mounts')) {
     const end = argv.indexOf('--');
-    const mounts = argv.slice(3, end).join(':');
+    const mounts = argv.slice(4, end).join(':');
     return readCall({ ...started, argv: argv.slice(end + 1), environment: { ...environment, mounts } }, isAlert);
   }
   if (isAlert) return { kind: 'alert', subject: program, action: 'alert', values: environment };

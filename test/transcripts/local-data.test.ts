@@ -136,3 +136,36 @@ test('neither an older file nor the history takes back the declaration of local 
   expect(await cluster.shell(`--wait history restore ${epoch}`)).toBeUndefined();
   expect(cluster.configuration).toMatch(/^(?=.*data-node=n2)(?=.*data-storage=local)(?!.*note=x)/su);
 });
+
+test.for(['resource meta wiki delete data-node', 'resource meta wiki set data-node n1'])(
+  'not even a forced "%s" releases the service',
+  async (line) => {
+    const cluster = await withDataOnN2();
+    expect(await cluster.shell(`--force ${line}`)).toContain('wiki has its data on n2');
+  },
+);
+
+test('a removed service gets its record back, also from a configuration that is older than the record', async () => {
+  const cluster = new OperatedCluster();
+  expect(await cluster.shell('--wait apply -', `${definition} meta target-role=Stopped`)).toBeUndefined();
+  const { epoch } = cluster.nodes.node('n1').cib.version;
+  expect(await cluster.shell('resource meta wiki set data-node n2')).toBeUndefined();
+  expect(await cluster.shell('resource meta server set data-mounts /srv')).toBeUndefined();
+  expect(await cluster.shell('--force --wait configure delete wiki server')).toBeUndefined();
+  expect(await cluster.shell('--force apply -', definition)).toContain('wiki last had its data on n2');
+  expect(await cluster.shell(`--force history restore ${epoch}`)).toBeUndefined();
+  expect(cluster.configuration).toMatch(/^(?=.*data-node=n2)(?=.*data-mounts="\/srv")/su);
+});
+
+test('only a forced edit removes a mount from the record', async () => {
+  const cluster = new OperatedCluster();
+  const file = `${definition} meta data-storage=shared`;
+  expect(await cluster.shell('--wait apply -', file)).toBeUndefined();
+  const { epoch } = cluster.nodes.node('n1').cib.version;
+  expect(await cluster.shell('resource meta server set data-mounts /srv')).toBeUndefined();
+  expect(await cluster.shell('--force apply -', `${file} note=x`)).toBeUndefined();
+  expect(await cluster.shell(`--force history restore ${epoch}`)).toBeUndefined();
+  expect(cluster.configuration).toMatch(/^(?=.*data-mounts="\/srv")(?=.*data-storage=shared)(?!.*note=x)/su);
+  expect(await cluster.shell('resource meta server delete data-mounts')).toContain('start on an empty mount point');
+  expect(await cluster.shell('--force resource meta server delete data-mounts')).toBeUndefined();
+});

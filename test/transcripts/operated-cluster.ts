@@ -5,6 +5,7 @@ import { printItems } from '@systole/language/print/print';
 import { vi } from 'vitest';
 import { topOf } from '../../packages/cli/src/interpreter/command-tree.ts';
 import { runWords } from '../../packages/cli/src/interpreter/run.ts';
+import type { NodeSurvey } from '@systole/procedures/driven-requests';
 import { Context } from '../../packages/cli/src/shell/context.ts';
 import { describeFailure } from '../../packages/cli/src/shell/failure.ts';
 import { readOptions } from '../../packages/cli/src/shell/options.ts';
@@ -25,6 +26,8 @@ export class OperatedCluster {
   readonly running = new Set<string>();
   /** The starts and stops so far. */
   readonly actions: string[] = [];
+  /** What the machines report about any program. */
+  surveys: readonly NodeSurvey[] | undefined;
   /** What the shell has printed. */
   readonly output = { out: '', error: '' };
   /** Decides whether a start fails. */
@@ -73,6 +76,10 @@ export class OperatedCluster {
   shell(line: string, input = ''): Promise<Refusal> {
     const client = new Client({
       request: async ({ method, path, body }) => {
+        if (path === routes.surveyService.path && this.surveys !== undefined) {
+          const parts = this.surveys.map(({ node, ...service }) => ({ node, service }));
+          return { status: 200, body: JSON.stringify({ parts, missing: [] }) };
+        }
         const headers = { 'content-type': 'application/json', 'x-systole-user': 'root' };
         const response = await this.#api.request(path, { method, headers, ...(body === undefined ? {} : { body }) });
         return { status: response.status, body: await response.text() };

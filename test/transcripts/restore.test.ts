@@ -6,6 +6,7 @@ import { emptyCib, exportCib } from '@systole/cib';
 import { afterAll, expect, test } from 'vitest';
 import { packBackup } from '../../packages/cli/src/commands/backup/archive.ts';
 import { testConfiguration } from '../../packages/cli/src/commands/backup/test-cluster.ts';
+import { node } from '../../packages/services/test/definition/support.ts';
 import { configured } from '../../packages/cli/test/support.ts';
 import { OperatedCluster } from './operated-cluster.ts';
 
@@ -45,6 +46,22 @@ test('an empty cluster gets the configuration without a prompt, but not a member
   expect(cluster.configuration).toContain('primitive web');
   expect(cluster.configuration).not.toContain('gone');
   expect(existsSync(join(directory, 'certificate'))).toBe(false);
+});
+
+test.for([
+  [['n3'], false],
+  [['n2', 'n3'], true],
+  [[], true],
+] as const)('a service that the backup binds to n2, with files on %j, starts: %s', async ([holders, starts]) => {
+  const nodes = ['n1', 'n2', 'n3'].map((name) => node(name, { hasStoredData: holders.some((one) => one === name) }));
+  const cluster = new OperatedCluster();
+  cluster.surveys = nodes;
+  const script = 'primitive web systemd:web meta data-node=n2\nprimitive shop systemd:shop';
+  const refusal = starts ? undefined : expect.stringContaining('systole service abandon-data web n3');
+  // The restore is repeated on each node, for its secrets.
+  for (const flags of ['--wait', '--wait --force']) expect(await restore(cluster, script, { flags })).toEqual(refusal);
+  const stopped = cluster.configuration.split('primitive ').filter((one) => one.includes('target-role=Stopped'));
+  expect(stopped).toEqual(starts ? [] : [expect.stringMatching(/^web /u)]);
 });
 
 test('resources are replaced only after a confirmation', async () => {

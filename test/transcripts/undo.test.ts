@@ -88,3 +88,42 @@ test('a run is not reverted while it is in progress, after its rollback, or acro
   expect(await cluster.shell('configure undo')).toMatch(/overlapped with another change.*history restore/);
   expect(cluster.configuration).toContain('rack=final');
 });
+
+test('undo reverts a restore, and then the change before it', async () => {
+  const cluster = new OperatedCluster();
+  commit(cluster, 'a', 'node attribute');
+  const { epoch } = cluster.nodes.node('n1').cib.version;
+  for (const rack of ['b', 'c']) commit(cluster, rack, 'node attribute');
+  expect(await cluster.shell(`history restore ${epoch}`)).toBeUndefined();
+  for (const rack of ['a', 'c', 'b']) {
+    expect(cluster.configuration).toContain(`rack=${rack}`);
+    expect(await cluster.shell('configure undo')).toBeUndefined();
+  }
+});
+
+test('a restore keeps a protection that was added later, and an undo reverts the command that added it', async () => {
+  const cluster = new OperatedCluster();
+  commit(cluster, 'a', 'node attribute');
+  const { epoch } = cluster.nodes.node('n1').cib.version;
+  const protect = () => cluster.shell('--force configure property enable-acl=true');
+  expect(await protect()).toBeUndefined();
+  expect(await cluster.shell('configure undo')).toBeUndefined();
+  expect(cluster.configuration).not.toContain('enable-acl');
+  expect(await protect()).toBeUndefined();
+  commit(cluster, 'b', 'node attribute');
+  expect(await cluster.shell(`--force history restore ${epoch}`)).toBeUndefined();
+  expect(cluster.output.error).toContain(`not in configuration ${epoch}, and left unchanged: property enable-acl`);
+  expect(cluster.configuration).toMatch(/^(?=.*rack=a)(?=.*enable-acl=true)/su);
+});
+
+test('a restore does not separate a resource from its file system, on any route', async () => {
+  const cluster = new OperatedCluster();
+  const load = (text: string) => cluster.shell('--force configure load update -', text);
+  expect(await load('property fencing-enabled=false\nprimitive web systemd:web')).toBeUndefined();
+  const { epoch } = cluster.nodes.node('n1').cib.version;
+  const disk = 'primitive disk ocf:heartbeat:Filesystem params device=/dev/sdb directory=/srv fstype=ext4';
+  expect(await load(`${disk}\ngroup site disk web`)).toBeUndefined();
+  const refusal = `configuration ${epoch} would let web start without its storage disk`;
+  expect(await cluster.shell(`--force history restore ${epoch}`)).toContain(refusal);
+  expect((await cluster.post('/v1/cib/undo', { epoch })).error?.message).toContain(refusal);
+});

@@ -153,6 +153,7 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'run.failed': 'A file in the run directory could not be written.',
   'schedule.failed': 'The policy engine crashed or exceeded its deadline.',
   'schedule.outdated': 'The cluster state keeps changing faster than the policy engine runs, which delays recovery.',
+  'service.dataMounts': 'A service was found to keep data on a mount, and now starts only if that is mounted.',
   'service.dataNode': 'A service was bound to the node that has its local data, or no longer has such data.',
   'service.reachable': 'Other nodes can connect to an instance of a service again.',
   'service.unreachable':

@@ -9,7 +9,7 @@ import { type AgentName, type Cib, clusterOption, type Configuration, diff, empt
 import { checkChangedCib, newFormProblems, type Problem } from '@systole/cib/schema';
 import { secondNames } from '@systole/language/edits/renamed-resources';
 import { abandonedNodes } from './abandoned-nodes.ts';
-import { dataNodeViolations, revivedDataNodes } from './data-nodes.ts';
+import { dataRecordViolations } from './data-records.ts';
 import { addedHarm } from './harmful-settings.ts';
 import { unsatisfiable } from './lint/constraints.ts';
 import { addedFindings } from './lint/finding.ts';
@@ -154,8 +154,7 @@ function ruleViolations(
   const refused = new Set(byMetadata.flatMap(({ level, id }) => (level === 'error' ? [id] : [])));
   return [
     ...addedViolations(old, configuration),
-    ...(source?.origin.type === 'service' ? [] : dataNodeViolations(old, configuration)),
-    ...(source === undefined ? [] : revivedDataNodes(old, configuration, source)),
+    ...dataRecordViolations(old, configuration, source),
     ...addedHarm(old, configuration),
     ...storedMasks(old, configuration),
     ...byMetadata,

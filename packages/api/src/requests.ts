@@ -85,6 +85,8 @@ export interface TestAlertsRequest {
 export interface UndoRequest {
   /** The epoch of the configuration to restore. */
   readonly epoch: number;
+  /** Revert the commands since that configuration exactly. Otherwise the protections that they have added are kept. */
+  readonly isUndo?: boolean;
 }
 
 export interface RotateKeyRequest {
@@ -256,7 +258,7 @@ export const requestSchemas = {
   }),
   trustDevice: strictObject({ device: name, target: name }),
   testAlerts: strictObject({ alert: optionalName }),
-  undo: strictObject({ epoch: whole }),
+  undo: strictObject({ epoch: whole, isUndo: Type.Optional(Type.Boolean()) }),
   network: strictObject({
     change: Type.Union([
       strictObject({

@@ -204,7 +204,8 @@ export function mountCheckOf(
   const points = meta['data_mounts'] ?? '';
   if (operation !== 'start' || points === '') return [];
   const unit = kind === 'systemd' ? unitName(agent.type) : '';
-  return [driverPath(places, 'require-mounts'), resource, unit, ...points.split(/:(?=\/)/u), '--'];
+  const storage = meta['data_storage'] ?? '';
+  return [driverPath(places, 'require-mounts'), resource, unit, storage, ...points.split(/:(?=\/)/u), '--'];
 }
 
 /** The wrapper command for an operation with the parameter `trace_ra`. */

@@ -21,7 +21,7 @@ export interface ServiceOrigin {
 
 export type Origin =
   | ServiceOrigin
-  /** A return to an earlier configuration. */
+  /** `configure undo`, which has returned to this configuration. */
   | { readonly type: 'undo'; readonly epoch: number }
   /** `cibadmin`, with which an agent or a hook may have written any of its state. */
   | { readonly type: 'cibadmin'; readonly action: 'create' | 'delete' | 'edit' }

@@ -1,9 +1,7 @@
-/** A service that keeps its data on one node's own disk runs only on that node, which the meta attribute `data-node` names. */
+/** Where a service's data is: on the own disk of the node that `data-node` names, and on the mounts that `data-mounts` names. */
 import type { Configuration } from '../model/configuration.ts';
 import type { Resource } from '../model/resources.ts';
 import { metaAttribute, unconditionalValues } from '../options/read.ts';
-import { withAssignment } from '../options/write.ts';
-import { allPrimitives } from './primitives.ts';
 
 /**
  * Followed by the id of a primitive, the transient attribute of a node that has found its data. The value is the Unix time in
@@ -15,52 +13,52 @@ export const localDataPrefix = '#local-data-';
 export const mayHaveLocalData = (meta: ReadonlyMap<string, string>): boolean =>
   ['auto', 'local'].includes(metaAttribute(meta, 'data-storage'));
 
-export interface DataNode {
-  /** The top-level resource. */
-  readonly service: string;
-  readonly node: string;
-  /** The operator has said that the data is local. Otherwise the cluster has found it. */
-  readonly isDeclared: boolean;
+/** The mounts without which a resource with these effective meta attributes must not start. */
+export function dataMountsIn(meta: ReadonlyMap<string, string>): readonly string[] {
+  const points = meta.get('data-mounts') ?? '';
+  const hasData = mayHaveLocalData(meta) || metaAttribute(meta, 'data-storage') === 'shared';
+  return points !== '' && hasData ? points.split(/:(?=\/)/u) : [];
 }
 
-/** By primitive, the only node on which it may run. Each instance of a clone or bundle has its own data. */
-export function dataNodesOf({ resources, resourceDefaults }: Configuration): ReadonlyMap<string, DataNode> {
-  const found = new Map<string, DataNode>();
+export interface DataRecord {
+  /** The top-level resource. */
+  readonly service: string;
+  /** The only node on which it may run. */
+  readonly node: string | undefined;
+  readonly mounts: readonly string[];
+  /** The storage that the operator has declared. Undefined if the cluster has found the data. */
+  readonly declared: 'local' | 'shared' | undefined;
+}
+
+/** By primitive, if it has a node or mounts. Each instance of a clone or bundle has its own data. */
+export function dataRecordsOf({ resources, resourceDefaults }: Configuration): ReadonlyMap<string, DataRecord> {
+  const found = new Map<string, DataRecord>();
   const visit = (resource: Resource, service: string, inherited: ReadonlyMap<string, string>): void => {
     const meta =
       resource.meta.length === 0 ? inherited : new Map([...inherited, ...unconditionalValues(resource.meta)]);
     if (resource.kind === 'group') for (const member of resource.members) visit(member, service, meta);
-    const node = meta.get('data-node');
-    if (resource.kind === 'primitive' && node !== undefined && node !== '' && mayHaveLocalData(meta))
-      found.set(resource.id, { service, node, isDeclared: meta.get('data-storage') === 'local' });
+    if (resource.kind !== 'primitive' || !(meta.has('data-node') || meta.has('data-mounts'))) return;
+    const [node, mounts] = [(mayHaveLocalData(meta) && meta.get('data-node')) || undefined, dataMountsIn(meta)];
+    const declared = (['local', 'shared'] as const).find((one) => one === metaAttribute(meta, 'data-storage'));
+    if (node !== undefined || mounts.length > 0) found.set(resource.id, { service, node, mounts, declared });
   };
   const defaults = unconditionalValues(resourceDefaults);
   for (const top of resources) visit(top, top.id, defaults);
   return found;
 }
 
+export type DataNode = Pick<DataRecord, 'service'> & { readonly node: string };
+
+/** By primitive, the only node on which it may run. */
+export const dataNodesOf = (configuration: Configuration): ReadonlyMap<string, DataNode> =>
+  new Map(
+    dataRecordsOf(configuration)
+      .entries()
+      .flatMap(([id, { service, node }]) => (node === undefined ? [] : [[id, { service, node }] as const])),
+  );
+
 /** The node that has the local data of a service. */
 export const dataNodeOf = (configuration: Configuration, service: string): string | undefined =>
   dataNodesOf(configuration)
     .values()
     .find((one) => one.service === service)?.node;
-
-/** Gives an earlier configuration the records of `live`, because going back to it does not bring the data back. */
-export function withLiveDataNodes(earlier: Configuration, live: Configuration): Configuration {
-  const [homes, given] = [dataNodesOf(live), dataNodesOf(earlier)];
-  const bound = <R extends Resource>(resource: R, home?: DataNode): R => ({
-    ...resource,
-    meta: [
-      { name: 'data-node', value: home?.node },
-      { name: 'data-storage', value: home?.isDeclared === true ? 'local' : undefined },
-    ].reduce((sets, assignment) => withAssignment(sets, assignment), resource.meta),
-  });
-  const resources = earlier.resources.map((top): Resource => {
-    const ids = allPrimitives([top]).map(({ id }) => id);
-    const [home] = ids.flatMap((id) => homes.get(id) ?? []);
-    if (home === undefined || ids.some((id) => given.get(id)?.node === home.node)) return top;
-    if (top.kind === 'primitive') return bound(top, home);
-    return top.kind === 'group' ? { ...bound(top, home), members: top.members.map((one) => bound(one)) } : top;
-  });
-  return resources.every((top, index) => top === earlier.resources[index]) ? earlier : { ...earlier, resources };
-}

@@ -132,7 +132,7 @@ export const resourceMeta = {
   },
   'data-mounts': {
     type: text,
-    help: 'The mount points that hold the data of the resource, separated by colons. Its start fails on a node where one is not mounted. --local-data and --shared-data set it',
+    help: 'The mount points that hold the data of the resource, separated by colons. Its start fails on a node where one is not mounted. The cluster sets it',
   },
   'fast-failover': {
     type: duration,

@@ -77,7 +77,7 @@ test('the history has the origin of each change, whatever its text says', async 
   const origin = { type: 'service', verb: 'set', service: 'wiki' } as const;
   await client.change(change, { command: 'undo to 1', origin });
   await call('crm_attribute', '-n', 'node-action-limit', '-v', '3');
-  await client.restoreConfiguration({ epoch: base.epoch });
+  await client.restoreConfiguration({ epoch: base.epoch, isUndo: true });
   const { configurations } = await client.listConfigurations();
   expect(configurations.slice(-3).map((row) => row.origin)).toEqual([
     origin,

@@ -17,7 +17,6 @@ import {
   type Origin,
   volumesOf,
   withCurrentUnreachableBans,
-  withLiveDataNodes,
   withoutTemporaryElements,
 } from '@systole/cib';
 import { drbdResourceOf, isDrbdFence } from '../model/drbd-fence.ts';
@@ -31,6 +30,7 @@ import {
   toConfiguration,
 } from '../model/items.ts';
 import { readValue, readValues, withValue } from '../model/values.ts';
+import { withDataRecords } from './data-records.ts';
 import { followRename } from './rename.ts';
 
 /** A comment that begins with this word marks a constraint, or lists the names that agents own in a set or a node. */
@@ -249,7 +249,7 @@ export const ignoredText = (what: string): string =>
   `warning: ignored ${what}, which an agent or its hook maintains; to change it anyway, use systole configure edit`;
 
 const restorable = (earlier: Configuration, live: Configuration): Configuration =>
-  withLiveDataNodes(withoutTemporaryElements(earlier, live), live);
+  withDataRecords(live, withoutTemporaryElements(earlier, live));
 
 /** An earlier or imported configuration as it may replace `live`. It does not begin its operations a second time. */
 export function replacementOf(

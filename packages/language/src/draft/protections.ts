@@ -254,5 +254,5 @@ function omittedLevels(live: readonly Item[], items: ReadonlyMap<string, Item>):
     .map((level) => (given.some(({ id }) => id === level.id) ? { ...level, id: `${level.id}-kept` } : level));
 }
 
-export const keptText = (kept: readonly string[]): string =>
-  `not in the file, and left unchanged: ${kept.join(', ')}; to remove one, use systole configure delete or edit`;
+export const keptText = (kept: readonly string[], source = 'the file'): string =>
+  `not in ${source}, and left unchanged: ${kept.join(', ')}; to remove one, use systole configure delete or edit`;

@@ -33,7 +33,7 @@ export function refuseLostStorage(live: readonly Item[], wanted: readonly Item[]
     if (storage === undefined || after.has(id) || addressAgentTypes.has(type)) continue;
     throw new LanguageProblem(`${file} would let ${id} start without its storage ${storage}`, {
       code: 'refused',
-      hint: `Keep their group or colocation in the file. If ${id} no longer needs ${storage}, first separate them with systole configure edit.`,
+      hint: `Keep their group or colocation. If ${id} no longer needs ${storage}, first separate them with systole configure edit.`,
     });
   }
 }

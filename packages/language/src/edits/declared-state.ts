@@ -25,10 +25,8 @@ import { didYouMean } from '../text/suggest.ts';
 import { readValue, readValues, setsOf, type ValueField, valuesByRule, withSets, withValue } from '../model/values.ts';
 import { withAgentState, withoutAgentState } from '../draft/agent-state.ts';
 
-/** The record of where the data of a service is. */
-const dataMeta: ReadonlySet<string> = new Set(['data-node', 'data-mounts']);
-/** The meta attributes that `resource stop`, `unmanage` and `maintenance` set, and that record. */
-const operationalMeta: ReadonlySet<string> = new Set(['target-role', 'is-managed', 'maintenance', ...dataMeta]);
+/** The meta attributes that `resource stop`, `unmanage` and `maintenance` set. */
+const operationalMeta: ReadonlySet<string> = new Set(['target-role', 'is-managed', 'maintenance']);
 /** Cluster-wide modes, and the properties that are set when the cluster is created. */
 const operationalProperties: ReadonlySet<string> = new Set([
   'maintenance-mode',
@@ -99,7 +97,7 @@ export function declaredState(live: Configuration, given: readonly Item[]): Decl
   return { configuration: satisfies(current, configuration) ? live : configuration, preserved, ignored };
 }
 
-/** The part of a configuration that a file should own: everything except what `declaredState` preserves, and where its data is. */
+/** The part of a configuration that a file should own: everything except what `declaredState` preserves. */
 export function definitionsOf(items: readonly Item[]): readonly Item[] {
   return withoutAgentState(items).flatMap((item): readonly Item[] => {
     if (item.kind === 'constraint') return isTemporary(item.id) ? [] : [item];
@@ -112,8 +110,7 @@ export function definitionsOf(items: readonly Item[]): readonly Item[] {
     let bare: Item = item;
     for (const field of ['meta', 'attributes', 'utilization'] as const)
       for (const [name, value] of readValues(item, field))
-        // A service that is created from the file must start where its data is.
-        if (!dataMeta.has(name) && isStateOf(item, field, name, value)) bare = withValue(bare, field, name, undefined);
+        if (isStateOf(item, field, name, value)) bare = withValue(bare, field, name, undefined);
     const isEmpty = bare.kind === 'node' && [...bare.value.attributes, ...bare.value.utilization].every(isEmptySet);
     return isEmpty ? [] : [bare];
   });

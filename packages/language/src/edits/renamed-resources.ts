@@ -3,10 +3,11 @@
  * while the old one is still running. The check covers `rename` and everything equivalent: an edited ID, a loaded file,
  * a shadow copy, or one resource taking over another's address in the same change.
  */
-import { allPrimitives, type Cib, policyInput, type Primitive } from '@systole/cib';
+import { allPrimitives, type Cib, policyInput } from '@systole/cib';
 import type { Finding } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { readClusterState } from '@systole/pe';
+import { identityOf } from '../model/identity.ts';
 
 /** Returns the nodes on which a primitive, or the containers and primitive of a bundle, are running. */
 function placesOf({ instances }: ReturnType<typeof readClusterState>, id: string): readonly string[] {
@@ -95,15 +96,4 @@ function identities(cib: Cib, other: Cib): ReadonlyMap<string, string | undefine
   const shared = new Set(other.configuration.resources);
   const resources = cib.configuration.resources.filter((resource) => !shared.has(resource));
   return new Map(allPrimitives(resources).map((one) => [one.id, identityOf(one)]));
-}
-
-/**
- * Identifies the real service behind a primitive by its agent and parameters. An OCF agent without parameters
- * distinguishes its instances by name, so it has no identity.
- */
-export function identityOf({ agent, parameters }: Primitive): string | undefined {
-  if (agent === undefined || agent.class === 'stonith') return undefined;
-  const pairs = parameters.flatMap((set) => set.pairs.map(({ name = '', value = '' }) => `${name}=${value}`));
-  if (pairs.length === 0 && agent.class === 'ocf') return undefined;
-  return JSON.stringify([agent.class, agent.provider ?? '', agent.type, ...pairs.toSorted()]);
 }

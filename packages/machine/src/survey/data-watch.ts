@@ -3,16 +3,23 @@ import process from 'node:process';
 import type { Configuration, ResourceHistory } from '@systole/cib';
 import { isCommandAgent, isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
 import { type AgentPlaces, exitCode } from '@systole/ra';
-import { type DataDirectory, inspectedPrimitives, type ObservedData } from '@systole/services/state/service-data';
+import {
+  type DataDirectory,
+  type DataMount,
+  inspectedPrimitives,
+  type ObservedData,
+} from '@systole/services/state/service-data';
 import { runFile } from '../system/run-file.ts';
 import { type ConfiguredService, lastAction } from '../units/configured-services.ts';
 import { composeSurveyMs, stateCluesOf, volumesInSurvey } from './installation.ts';
 import {
+  dataMounts,
   likelyState,
   mayBeState,
   outermost,
   processesByGroup,
   processesOfSession,
+  readBootMounts,
   readMounts,
   resolved,
   resourceOfProcess,
@@ -39,6 +46,7 @@ interface Run {
   clues?: Clues;
   /** A file that is open only briefly is missed by most scans, so their results add up. */
   directories: readonly DataDirectory[];
+  mounts: readonly DataMount[];
   intervalMs: number;
   dueAt: number;
 }
@@ -79,7 +87,7 @@ export class DataWatch {
     for (const [id, { callId }] of this.#runs) if (starts.get(id)?.callId !== callId) this.#runs.delete(id);
     for (const [id, start] of starts)
       if (start !== undefined && !this.#runs.has(id))
-        this.#runs.set(id, { ...start, directories: [], intervalMs: rescanMs.first, dueAt: 0 });
+        this.#runs.set(id, { ...start, directories: [], mounts: [], intervalMs: rescanMs.first, dueAt: 0 });
     const due = services.filter(({ id }) => (this.#runs.get(id)?.dueAt ?? Infinity) <= this.#parts.now());
     if (due.length > 0 && !this.#isScanning) {
       this.#isScanning = true;
@@ -90,6 +98,11 @@ export class DataWatch {
     const isLocal = ({ directories = [] }: ObservedData): boolean =>
       directories.some(({ storage }) => storage === 'local');
     return [...this.#results.values()].toSorted((a, b) => Number(isLocal(b)) - Number(isLocal(a)));
+  }
+
+  /** The mounts of `/etc/fstab` that hold the data of a primitive. Unlike its directories, they count only while it is running here. */
+  mountsOf(primitive: string): readonly DataMount[] {
+    return this.#runs.get(primitive)?.mounts ?? [];
   }
 
   async #scan(due: readonly ConfiguredService[], all: readonly ConfiguredService[]): Promise<void> {
@@ -104,7 +117,7 @@ export class DataWatch {
     const managed: string[] = [];
     for (const { agent, parameters } of all)
       if (agent.type === 'Filesystem') managed.push(await resolved(parameters.get('directory') ?? ''));
-    const processesOf = await this.#processFinder();
+    const [processesOf, atBoot] = [await this.#processFinder(), await readBootMounts()];
     for (const { service, run } of runs) {
       try {
         run.clues ??= await this.#cluesOf(service);
@@ -119,6 +132,9 @@ export class DataWatch {
       // After a stop, a shared or replicated directory is only a local mount point.
       if (this.#runs.get(service.id) !== run || !sameMounts(search.mounts, await readMounts())) continue;
       run.directories = outermost([...run.directories, ...found]).slice(0, directoriesMax);
+      run.mounts = dataMounts(run.directories, search.mounts).filter(
+        ({ point }) => atBoot.has(point) && !managed.includes(point),
+      );
       const isInspectable = pids.length > 0 || found.length > 0 || isComposeAgent(service.agent);
       const result = { resource: service.id, directories: run.directories, startedAt: run.startedAt };
       if (isInspectable && JSON.stringify(this.#results.get(service.id)) !== JSON.stringify(result)) {

@@ -1,6 +1,6 @@
 /** Finds the directories in which a service keeps state, and the storage that they are on. A failover leaves local ones behind. */
 import { lstat, opendir, readdir, readFile, readlink, realpath, stat } from 'node:fs/promises';
-import { basename, dirname, join, relative } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Installation } from '@systole/api';
 import { ignoreCodes } from '@systole/kernel';
@@ -146,6 +146,23 @@ export function dataMounts(directories: readonly DataDirectory[], mounts: readon
     .filter(([point]) => !systemMounts.has(point))
     .map(([point, storage]) => ({ point, isShared: storage === 'shared' }));
 }
+
+/**
+ * The mount points that this machine mounts by itself, at boot or on access. Any other may be mounted by a service as it starts,
+ * and so cannot be required before that.
+ */
+export function bootMounts(fstab: string): ReadonlySet<string> {
+  const points = fstab.split('\n').flatMap((line) => {
+    const [source = '#', point = '', , options = ''] = line.trim().split(/\s+/u);
+    const list = options.split(',');
+    if (source.startsWith('#') || (list.includes('noauto') && !list.includes('x-systemd.automount'))) return [];
+    return point.startsWith('/') ? resolve(point.replaceAll('\\040', ' ')) : [];
+  });
+  return new Set(points);
+}
+
+export const readBootMounts = async (): Promise<ReadonlySet<string>> =>
+  bootMounts((await ifPresent(readFile('/etc/fstab', 'utf8'))) ?? '');
 
 /** For a service that the cluster does not manage yet. A directory that it declares counts even if it is still empty. */
 export async function localState(

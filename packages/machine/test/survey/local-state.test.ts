@@ -13,7 +13,14 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { parseMounts } from '@systole/linux/system/separate-storage';
 import { expect, onTestFinished, test } from 'vitest';
-import { dataMounts, localState, mayBeState, pathOnHost, stateDirectories } from '../../src/survey/local-state.ts';
+import {
+  bootMounts,
+  dataMounts,
+  localState,
+  mayBeState,
+  pathOnHost,
+  stateDirectories,
+} from '../../src/survey/local-state.ts';
 
 /** Everything in a temporary directory would be excluded, so the real rule has a test of its own. */
 const isData = (path: string): boolean => !/\.log$|\/cache\/|^\/run/u.test(path);
@@ -125,4 +132,14 @@ test.for([
     ].join('\n'),
   );
   expect(pathOnHost(path, own, { counts: isData, mounts, managed: ['/srv/store'], since: 0 })).toBe(expected);
+});
+
+test('only the entries of fstab that the machine mounts by itself count', () => {
+  const fstab = String.raw`# /dev/a /comment ext4 defaults
+  /dev/b /srv/my\040data/ ext4 nofail 0 2
+/dev/c none swap sw
+/dev/d /manual ext4 noauto
+files:/e /lazy nfs noauto,x-systemd.automount
+`;
+  expect([...bootMounts(fstab)]).toEqual(['/srv/my data', '/lazy']);
 });

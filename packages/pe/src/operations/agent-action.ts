@@ -1,10 +1,12 @@
 /** Builds the action for one operation of a resource, with everything that its agent receives. */
 import {
   type AgentName,
+  dataMountsIn,
   formatStandbyRevision,
   hasLeaseExpired,
   healthCheckMeta,
   INFINITY,
+  metaAttribute,
   mustRunOnce,
   parseDateTime,
   replicaMeta,
@@ -179,8 +181,11 @@ function addResourceMeta(instance: PrimitiveInstance, meta: Record<string, strin
   const guest = instance.meta.get('remote-node');
   if (guest !== undefined) meta['remote_node'] = guest;
   if (instance.isSelfHealing) meta['self_healing'] = 'true';
-  const mounts = instance.meta.get('data-mounts');
-  if (mounts !== undefined) meta['data_mounts'] = mounts;
+  const mounts = dataMountsIn(instance.meta);
+  if (mounts.length > 0) {
+    meta['data_mounts'] = mounts.join(':');
+    meta['data_storage'] = metaAttribute(instance.meta, 'data-storage');
+  }
   if (launcher !== undefined) meta['container'] = launcher.id;
   if (agent.provider === 'systole' && agent.type === 'notify')
     meta['allow_duplicates'] = String(!mustRunOnce(instance.recoveryClass));

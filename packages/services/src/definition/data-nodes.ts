@@ -1,13 +1,13 @@
 /**
- * Decides which `data-node` attributes one node writes. A service is bound to the node that runs it as soon as its data is known to
+ * Decides which `data-node` and `data-mounts` attributes one node writes. A service is bound to the node that runs it as soon as its data is known to
  * be local, because that node cannot report anything once it has failed.
  */
-import { type Cib, type Configuration, resourcesWithin, servicesOfConfiguration } from '@systole/cib';
+import { type Cib, type Configuration, dataRecordsOf, resourcesWithin, servicesOfConfiguration } from '@systole/cib';
 import { localDataIn } from '@systole/diagnostics/findings/local-data';
 import type { Draft } from '@systole/language/draft/draft';
 import { assign, edited } from './draft-edits.ts';
 import { metaOf } from './settings.ts';
-import { type ObservedData, storageOf } from '../state/service-data.ts';
+import { type DataMount, type ObservedData, storageOf } from '../state/service-data.ts';
 
 export interface NodeKnowledge {
   readonly self: string;
@@ -15,6 +15,8 @@ export interface NodeKnowledge {
   readonly observed: readonly ObservedData[];
   /** The nodes on which a primitive is active. */
   readonly hostsOf: (primitive: string) => readonly string[];
+  /** The mounts on which a primitive that is running here has its data. */
+  readonly mountsOf: (primitive: string) => readonly DataMount[];
 }
 
 export interface DataNodeChange {
@@ -23,10 +25,49 @@ export interface DataNodeChange {
   readonly node: string | undefined;
 }
 
-export function dataNodeChanges(cib: Cib, { self, observed, hostsOf }: NodeKnowledge): readonly DataNodeChange[] {
+interface DataMountChange {
+  readonly service: string;
+  readonly primitive: string;
+  readonly mounts: readonly string[];
+}
+
+export interface DataRecordChanges {
+  readonly nodes: readonly DataNodeChange[];
+  readonly mounts: readonly DataMountChange[];
+}
+
+export function dataRecordChanges(cib: Cib, knowledge: NodeKnowledge): DataRecordChanges {
+  // Such a procedure may have to restore the attributes as it has found them.
+  if (cib.status.procedure?.kind.startsWith('service-') === true) return { nodes: [], mounts: [] };
+  const nodes = dataNodeChanges(cib, knowledge);
+  return {
+    nodes,
+    mounts: dataMountChanges(withDataRecordChanges(cib.configuration, { nodes, mounts: [] }), knowledge),
+  };
+}
+
+/** Mounts are only added, and only those of the kind that holds the service's data: it may also write elsewhere, such as to a backup share. */
+function dataMountChanges(
+  configuration: Configuration,
+  { self, observed, mountsOf }: NodeKnowledge,
+): readonly DataMountChange[] {
+  const records = dataRecordsOf(configuration);
+  return servicesOfConfiguration(configuration).flatMap(({ name: service, servers }) =>
+    servers.flatMap((primitive) => {
+      const found = mountsOf(primitive);
+      if (found.length === 0) return [];
+      const { node, mounts = [] } = records.get(primitive) ?? {};
+      const own = observed.filter(({ resource }) => servers.includes(resource));
+      const isShared = node === undefined && storageOf(configuration, service, own)?.storage === 'shared';
+      if (node !== self && !isShared) return [];
+      const added = found.flatMap((one) => (one.isShared === isShared && !mounts.includes(one.point) ? one.point : []));
+      return added.length === 0 ? [] : { service, primitive, mounts: [...mounts, ...added].toSorted() };
+    }),
+  );
+}
+
+function dataNodeChanges(cib: Cib, { self, observed, hostsOf }: NodeKnowledge): readonly DataNodeChange[] {
   const { configuration, status } = cib;
-  // Such a procedure may have to restore the attribute as it has found it.
-  if (status.procedure?.kind.startsWith('service-') === true) return [];
   const holders = localDataIn(cib);
   const areAllOnline = configuration.nodes.every(
     ({ name, type = 'member' }) =>
@@ -63,9 +104,19 @@ export function assignDataNode(draft: Draft, ids: readonly string[], { service, 
   for (const id of ids) assign(draft, id, 'meta', 'data-node', id === service ? node : undefined);
 }
 
-export function withDataNodes(configuration: Configuration, changes: readonly DataNodeChange[]): Configuration {
+export function withDataRecordChanges(
+  configuration: Configuration,
+  { nodes, mounts }: DataRecordChanges,
+): Configuration {
+  if (nodes.length + mounts.length === 0) return configuration;
   const ids = new Map(servicesOfConfiguration(configuration).map((one) => [one.name, one.ids]));
   return edited(configuration, (draft) => {
-    for (const change of changes) assignDataNode(draft, ids.get(change.service) ?? [], change);
+    for (const change of nodes) {
+      const own = ids.get(change.service) ?? [];
+      assignDataNode(draft, own, change);
+      // The data has left the disks of that node.
+      if (change.node === undefined) for (const id of own) assign(draft, id, 'meta', 'data-mounts', undefined);
+    }
+    for (const change of mounts) assign(draft, change.primitive, 'meta', 'data-mounts', change.mounts.join(':'));
   });
 }

@@ -1,5 +1,5 @@
 /** Decides where a service keeps its data, from its configuration and from the directories that the nodes have found. */
-import type { ServiceData } from '@systole/api';
+import type { Installation, ServiceData } from '@systole/api';
 import {
   allPrimitives,
   type Configuration,
@@ -28,6 +28,9 @@ export interface ObservedData {
   readonly resource: string;
   readonly directories?: readonly DataDirectory[];
 }
+
+/** A mount that contains data, and that could be missing on a running machine. */
+export type DataMount = NonNullable<Installation['dataMounts']>[number];
 
 export const isWithin = (path: string, directory: string): boolean =>
   path === directory || path.startsWith(directory.replace(/\/*$/u, '/'));
@@ -124,11 +127,13 @@ function configuredIn(configuration: Configuration): ReadonlyMap<string, Configu
   return known;
 }
 
-/** The primitives whose data the nodes look for. */
+/** The primitives whose data the nodes look for: to find out where it is or, if that is declared, which mounts hold it. */
 export const inspectedPrimitives = (configuration: Configuration): ReadonlySet<string> =>
   new Set(
-    [...configuredIn(configuration).values()].flatMap(({ service, isInspected }) =>
-      isInspected ? service.servers : [],
+    [...configuredIn(configuration).values()].flatMap(({ service, isInspected, place }) =>
+      isInspected || (!service.isCloned && (place?.storage === 'local' || place?.storage === 'shared'))
+        ? service.servers
+        : [],
     ),
   );
 

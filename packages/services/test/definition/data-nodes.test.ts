@@ -1,25 +1,55 @@
 /** A node binds a service to itself once the data is known to be local, and releases it only on evidence. */
 import { admitChange } from '@systole/admission/admit-change';
-import { type Cib, dataNodeOf } from '@systole/cib';
+import { type Cib, type Configuration, dataNodeOf, dataRecordsOf } from '@systole/cib';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { expect, test } from 'vitest';
 import { cluster } from '../../../status/test/resilience-support.ts';
-import { dataNodeChanges, withDataNodes } from '../../src/definition/data-nodes.ts';
-import type { DataDirectory } from '../../src/state/service-data.ts';
+import { dataRecordChanges, withDataRecordChanges } from '../../src/definition/data-nodes.ts';
+import type { DataDirectory, DataMount } from '../../src/state/service-data.ts';
 
 const site = (meta = '', ...more: readonly string[]): Cib =>
   cluster(['primitive server systemd:wiki', `group wiki server${meta && ` meta ${meta}`}`, ...more]);
 const local: DataDirectory = { path: '/var/lib/wiki', storage: 'local', isInUse: false };
 const shared: DataDirectory = { path: '/mnt/nfs', storage: 'shared', isInUse: true };
 
-/** The data node after n1 has looked. */
-function recorded(cib: Cib, directories: readonly DataDirectory[], hosts = ['n1']): string | undefined {
+/** The configuration after n1 has looked. */
+function inspected(
+  cib: Cib,
+  directories: readonly DataDirectory[],
+  hosts: readonly string[],
+  mounts: readonly DataMount[],
+): Configuration {
   const observed = [{ resource: 'server', directories }];
-  const changes = dataNodeChanges(cib, { self: 'n1', observed, hostsOf: () => hosts });
-  const configuration = withDataNodes(cib.configuration, changes);
-  expect(dataNodeChanges({ ...cib, configuration }, { self: 'n1', observed, hostsOf: () => hosts })).toEqual([]);
-  return dataNodeOf(configuration, 'wiki');
+  const knowledge = { self: 'n1', observed, hostsOf: () => hosts, mountsOf: () => mounts };
+  const configuration = withDataRecordChanges(cib.configuration, dataRecordChanges(cib, knowledge));
+  expect(dataRecordChanges({ ...cib, configuration }, knowledge)).toEqual({ nodes: [], mounts: [] });
+  return configuration;
 }
+
+const recorded = (cib: Cib, directories: readonly DataDirectory[], hosts = ['n1']): string | undefined =>
+  dataNodeOf(inspected(cib, directories, hosts, []), 'wiki');
+
+test.for<readonly [string, string, readonly DataDirectory[], readonly string[]]>([
+  ['', '', [local], ['/disk']],
+  ['', '', [shared], ['/nfs']],
+  ['', 'data-mounts=/old', [local], ['/disk', '/old']],
+  ['data-storage=local data-node=n1', '', [shared], ['/disk']],
+  ['data-storage=local data-node=n2', '', [local], []],
+  ['data-storage=shared', '', [local], ['/nfs']],
+  ['data-storage=replicated', '', [local], []],
+  ['data-storage=none', 'data-mounts=/old', [local], []],
+  ['data-node=n1', 'data-mounts=/old', [shared], ['/nfs']],
+])('meta "%s" and "%s", with %j found: the mounts are %j', ([group, own, directories, expected]) => {
+  const cib = cluster([
+    `primitive server systemd:wiki${own && ` meta ${own}`}`,
+    `group wiki server${group && ` meta ${group}`}`,
+  ]);
+  const mounts = [
+    { point: '/disk', isShared: false },
+    { point: '/nfs', isShared: true },
+  ];
+  expect(dataRecordsOf(inspected(cib, directories, ['n1'], mounts)).get('server')?.mounts ?? []).toEqual(expected);
+});
 
 test.for<readonly [string, readonly DataDirectory[], readonly string[], string | undefined]>([
   ['', [local], ['n1'], 'n1'],

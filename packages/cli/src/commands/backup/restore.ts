@@ -23,6 +23,7 @@ import { checkNodeFile } from '../cluster/check-node-file.ts';
 import { remainingSteps } from '../cluster/cluster-settings.ts';
 import { configurationAfter, withLiveProtections } from '../cib/import.ts';
 import { type ArchivedEntry, type Backup, type Ownership, unpackBackup } from './archive.ts';
+import { misplacedError, misplacedServices, withStopped } from './misplaced-data.ts';
 import { refuseBesideOldCluster } from './old-cluster.ts';
 import { restoreOwnership } from './ownership.ts';
 import { restoredSettings } from './restored-settings.ts';
@@ -201,8 +202,10 @@ async function restoreConfiguration(
   for (const { name } of cib.configuration.nodes.filter((one) => !nodes.includes(one)))
     context.remark(`warning: ${name} is in the backup, but is not a node now; to add it: systole cluster add ${name}`);
   const given = { ...cib, configuration: { ...cib.configuration, nodes } };
-  const after = await configurationAfter(context, isRebuilt ? given : await withLiveProtections(context, given));
-  if (after === undefined) return;
+  const merged = await configurationAfter(context, isRebuilt ? given : await withLiveProtections(context, given));
+  if (merged === undefined) return;
+  const misplaced = isTest ? [] : await misplacedServices(context, status, merged.cib.configuration);
+  const after = { ...merged, cib: { ...merged.cib, configuration: withStopped(merged.cib.configuration, misplaced) } };
   const isSame = isEqual(after.live.configuration as unknown as Json, after.cib.configuration as unknown as Json);
   if (!isSame && !isDryRun && after.live.configuration.resources.length > 0) {
     const plan = renderPlan(after.live, after.cib, present());
@@ -215,6 +218,7 @@ async function restoreConfiguration(
     context.remark('restored missing secrets on this node; run the same command on the other nodes to restore theirs');
   }
   const committed = await commit(context, `restore ${file}`, after.live, after.cib, undefined, 'import');
+  if (misplaced.length > 0 && !isDryRun) throw misplacedError(misplaced);
   if (committed === undefined) return;
   if (isTest) context.remark('this test cluster has no fence devices, alerts or tickets, and starts no resources');
   const steps =

@@ -3,6 +3,7 @@
  * configurations.
  */
 import { existsSync } from 'node:fs';
+import type { UndoRequest } from '@systole/api';
 import {
   type Configuration,
   diff,
@@ -18,6 +19,8 @@ import { undoCandidates } from '@systole/diagnostics/history/undo-candidates';
 import { formatTime } from '@systole/diagnostics/text/time';
 import { SystoleError } from '@systole/kernel';
 import { rolledBack } from '@systole/language/draft/agent-state';
+import { keptText } from '@systole/language/draft/protections';
+import { protectedRestore } from '@systole/language/draft/restored';
 import { fromConfiguration } from '@systole/language/model/items';
 import { printConfiguration } from '@systole/language/session';
 import { isDriven, progressOf } from '@systole/procedures/driven-record';
@@ -75,11 +78,12 @@ export async function compare(context: Context, args: readonly string[]): Promis
  * An old configuration may violate a rule that was introduced later. `--force` restores it with the relaxed checks of
  * an import.
  */
-async function goBack(context: Context, epoch: number, expected: Configuration): Promise<string> {
+async function goBack(context: Context, request: UndoRequest, expected: Configuration): Promise<string> {
+  const command = `${request.isUndo === true ? 'undo to' : 'history restore'} ${request.epoch}`;
   const before = await context.client.cib();
-  const planned = await plan(context, `undo to ${epoch}`, before, { ...before, configuration: expected });
+  const planned = await plan(context, command, before, { ...before, configuration: expected });
   const answer = await context.client.restoreConfiguration({
-    epoch,
+    ...request,
     override: context.options.isForced ? 'import' : undefined,
   });
   printWarnings(context, answer.warnings);
@@ -95,7 +99,9 @@ export async function restore(context: Context, args: readonly string[]): Promis
     context.client.cib(),
   ]);
   const origins = rows.filter(({ version }) => version.epoch > epoch).map(originOf);
-  const text = await goBack(context, epoch, rolledBack(live.configuration, earlier, origins));
+  const { configuration, kept } = protectedRestore(live.configuration, earlier, epoch);
+  if (kept.length > 0) context.remark(keptText(kept, `configuration ${epoch}`));
+  const text = await goBack(context, { epoch }, rolledBack(live.configuration, configuration, origins));
   context.answer({ version: text, restored: epoch }, `restored configuration ${epoch} as version ${text}`);
 }
 
@@ -134,7 +140,7 @@ export async function undo(context: Context): Promise<void> {
       );
     const what = `${command ?? 'a change'} (${formatTime(row.at * 1000)}, ${row.user})`;
     if (context.terminal.isInteractive && !(await context.confirm(`Undo ${what}?`))) return;
-    const text = await goBack(context, epochBefore, configuration);
+    const text = await goBack(context, { epoch: epochBefore, isUndo: true }, configuration);
     return context.answer({ version: text, undone: row }, `undone: ${what}`);
   }
   if (ineffective !== undefined) throw nothingToUndo(ineffective.command, `to revert an earlier one, ${restoreAdvice}`);

@@ -1,9 +1,9 @@
-/** Records in the configuration which services have their data on this node, so that the cluster still knows when the node is down. */
+/** Records in the configuration where the services on this node have their data, so that the cluster still knows when the node is down or a mount is missing. */
 import { diff } from '@systole/cib';
 import { clusterAuthor, isActive, keepsDataNodes } from '@systole/crm';
+import { listed, printable } from '@systole/kernel';
 import type { Logger } from '@systole/linux/system/log';
-import { dataNodeChanges, withDataNodes } from '@systole/services/definition/data-nodes';
-import type { ObservedData } from '@systole/services/state/service-data';
+import { dataRecordChanges, type NodeKnowledge, withDataRecordChanges } from '@systole/services/definition/data-nodes';
 import type { Backend } from '../../http/request/backend.ts';
 
 interface RecorderParts extends Pick<Backend, 'node' | 'request'> {
@@ -13,7 +13,7 @@ interface RecorderParts extends Pick<Backend, 'node' | 'request'> {
 /** After a conflict with another change, the next inspection tries again. @throws Error if the change is refused. */
 export async function recordDataNodes(
   { node, request, log }: RecorderParts,
-  observed: readonly ObservedData[],
+  found: Pick<NodeKnowledge, 'observed' | 'mountsOf'>,
 ): Promise<void> {
   if (!node.controller.supports(keepsDataNodes)) return;
   const { cib, self } = node;
@@ -24,18 +24,26 @@ export async function recordDataNodes(
     ({ id }) => id,
   );
   const hostsOf = (primitive: string): readonly string[] => active.get(primitive)?.map(({ name }) => name) ?? [];
-  const changes = dataNodeChanges(cib, { self, observed, hostsOf });
-  if (changes.length === 0) return;
+  const changes = dataRecordChanges(cib, { self, hostsOf, ...found });
+  const services = [...new Set([...changes.nodes, ...changes.mounts].map(({ service }) => service))];
+  if (services[0] === undefined) return;
   const answer = await request({
     type: 'change',
-    change: diff(cib, { ...cib, configuration: withDataNodes(cib.configuration, changes) }),
+    change: diff(cib, { ...cib, configuration: withDataRecordChanges(cib.configuration, changes) }),
     user: clusterAuthor,
-    command: `record where the data of ${changes.map(({ service }) => service).join(', ')} is`,
+    command: `record where the data of ${services.join(', ')} is`,
+    origin: { type: 'service', verb: 'set', service: services[0] },
     override: 'force',
     ifEpoch: cib.version.epoch,
   });
   if (!answer.ok && answer.code !== 'conflict') throw new Error(answer.message);
-  for (const { service, node: home } of answer.ok ? changes : [])
+  if (!answer.ok) return;
+  for (const { service, mounts } of changes.mounts)
+    log.info(
+      { event: 'service.dataMounts', resource: service },
+      `${service} keeps data in ${printable(listed(mounts))}, so it starts only if that is mounted`,
+    );
+  for (const { service, node: home } of changes.nodes)
     log.info(
       { event: 'service.dataNode', resource: service },
       home === undefined

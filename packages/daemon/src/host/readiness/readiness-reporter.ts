@@ -189,9 +189,12 @@ export class ReadinessReporter {
     if (this.#isRecording) return;
     this.#isRecording = true;
     const { sources, request, log } = this.#parts;
-    void recordDataNodes({ node: sources.node, request, log }, runs)
+    void recordDataNodes(
+      { node: sources.node, request, log },
+      { observed: runs, mountsOf: (id) => this.#data.mountsOf(id) },
+    )
       .catch((err: unknown) =>
-        log.warn({ event: 'readiness.failed', err }, 'cannot record which node has the data of a service'),
+        log.warn({ event: 'readiness.failed', err }, 'cannot record where the data of a service is'),
       )
       .finally(() => (this.#isRecording = false));
   }

@@ -221,8 +221,9 @@ export class DraftActions {
   async #plan(draft: Draft, access: CallerAccess, { may, isReadOnly }: DraftPermissions): Promise<Planned> {
     const { answers, node, status } = this.#backend;
     const { cib, present } = presentOf(this.#backend);
-    const earlier = 'undo' in draft ? configurationToRestore({ node }, draft.undo) : undefined;
-    if (earlier?.ok === false) return { ok: false, code: 'notFound', message: earlier.error };
+    const earlier =
+      'undo' in draft ? configurationToRestore({ node }, { epoch: draft.undo, isUndo: 'through' in draft }) : undefined;
+    if (earlier?.ok === false) return { ok: false, ...earlier.error };
     if ('undo' in draft && interruptsProcedure({ node }, draft.undo)) {
       const message = 'a procedure is still making these changes; to roll it back, run: systole cluster cancel';
       return { ok: false, code: 'refused', message };

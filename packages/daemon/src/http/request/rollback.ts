@@ -1,17 +1,42 @@
 /** The configuration that `undo` and `history restore` go back to, for the shell and the console. */
-import type { ConfigurationRow } from '@systole/api';
-import { type Configuration, type ConfigurationRecord, maskCommandLine, originOf, type Procedure } from '@systole/cib';
-import { ok, type Result } from '@systole/kernel';
+import type { ConfigurationRow, UndoRequest } from '@systole/api';
+import {
+  type Configuration,
+  type ConfigurationRecord,
+  earlierConfigurations,
+  maskCommandLine,
+  originOf,
+  type Procedure,
+} from '@systole/cib';
+import { fail, ok, type Result } from '@systole/kernel';
 import { rolledBack } from '@systole/language/draft/agent-state';
+import { withDataRecords } from '@systole/language/draft/data-records';
+import { protectedRestore } from '@systole/language/draft/restored';
+import { LanguageProblem } from '@systole/language/text/problem';
 import { isDriven, progressOf } from '@systole/procedures/driven-record';
 import type { Backend } from './backend.ts';
 
-export function configurationToRestore({ node }: Pick<Backend, 'node'>, epoch: number): Result<Configuration, string> {
+interface Refusal {
+  readonly code: 'notFound' | 'refused';
+  readonly message: string;
+}
+
+export function configurationToRestore(
+  { node }: Pick<Backend, 'node'>,
+  { epoch, isUndo = false }: UndoRequest,
+): Result<Configuration, Refusal> {
   const { replica } = node.controller;
+  const live = node.cib.configuration;
   const earlier = replica.configurationAt(epoch);
-  if (!earlier.ok) return earlier;
+  if (!earlier.ok) return fail({ code: 'notFound', message: earlier.error });
   const origins = replica.state.records.filter(({ version }) => version.epoch > epoch).map(originOf);
-  return ok(rolledBack(node.cib.configuration, earlier.value, origins));
+  try {
+    const wanted = isUndo ? earlier.value : protectedRestore(live, earlier.value, epoch).configuration;
+    return ok(withDataRecords(live, rolledBack(live, wanted, origins), earlierConfigurations(replica.state)));
+  } catch (error) {
+    if (error instanceof LanguageProblem) return fail({ code: 'refused', message: error.message });
+    throw error;
+  }
 }
 
 export const configurationRows = ({ node }: Pick<Backend, 'node'>): readonly ConfigurationRow[] =>

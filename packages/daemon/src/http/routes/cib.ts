@@ -30,13 +30,18 @@ export function cibHandlers(backend: Backend) {
     },
     replaceConfiguration: ({ body: { configuration, ifEpoch, command }, ...call }) =>
       submit(backend, call, diff(node.cib, { ...node.cib, configuration }), defined({ ifEpoch, command })),
-    restoreConfiguration: ({ body: { epoch }, ...call }) => {
-      const earlier = configurationToRestore({ node }, epoch);
-      if (!earlier.ok) return { ok: false, code: 'notFound', message: earlier.error };
-      return submit(backend, call, diff(node.cib, { ...node.cib, configuration: earlier.value }), {
-        command: `undo to ${epoch}`,
-        origin: { type: 'undo', epoch },
-      });
+    restoreConfiguration: ({ body, ...call }) => {
+      const { epoch, isUndo } = body;
+      const earlier = configurationToRestore({ node }, body);
+      if (!earlier.ok) return { ok: false, ...earlier.error };
+      return submit(
+        backend,
+        call,
+        diff(node.cib, { ...node.cib, configuration: earlier.value }),
+        isUndo === true
+          ? { command: `undo to ${epoch}`, origin: { type: 'undo', epoch } }
+          : { command: `history restore ${epoch}` },
+      );
     },
     setAttributes: { forward: ({ body }) => ({ type: 'setAttributes', ...body }) },
     cleanUp: { forward: ({ body }) => ({ type: 'cleanUp', isWhole: false, ...body }) },

@@ -301,7 +301,9 @@ describe('ACLs', () => {
     await expect(bob.replace({ ...configuration, acls })).rejects.toMatchObject({ code: 'permission' });
     await expect(bob.replace({ ...configuration, options: [] })).rejects.toMatchObject({ code: 'permission' });
     const before = (await clientOf('root').listConfigurations()).configurations[0]?.version.epoch ?? 0;
-    await expect(bob.restoreConfiguration({ epoch: before })).rejects.toMatchObject({ code: 'permission' });
+    await expect(bob.restoreConfiguration({ epoch: before, isUndo: true })).rejects.toMatchObject({
+      code: 'permission',
+    });
     expect((await clientOf('root').cib()).configuration).toEqual(configuration);
   });
 });
