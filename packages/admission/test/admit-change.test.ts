@@ -193,7 +193,7 @@ describe('size', () => {
 
   test('room for the status of new resources counts', () => {
     const many = Array.from({ length: 60 }, (_, index) => `primitive p${index} lsb:x`).join('\n');
-    expect(admit(many, facts).errors).toMatch(/configuration \d+ KiB, status \d\d KiB/);
+    expect(admit(many, facts).errors).toMatch(/configuration [\d.]+ KiB, status \d\d\.\d KiB/);
   });
 
   test('an oversized CIB can be operated and shrunk', () => {
