@@ -86,11 +86,12 @@ export class LinkMonitor {
 
   /**
    * Starts a check only if the network has changed or a link is down, because a check lists all interfaces of the
-   * machine.
+   * machine. Between periodic calls, only a change that may have brought a link back counts: any delay in reopening it
+   * prolongs the outage.
    */
-  checkIfNeeded(): void {
-    const isNeeded = this.#hasNetworkChanged() || this.#monitored.values().some(({ link }) => link === undefined);
-    if (isNeeded) this.check();
+  checkIfNeeded(isPeriodic: boolean): void {
+    const isDown = this.#monitored.values().some(({ link }) => link === undefined);
+    if (isPeriodic ? this.#hasNetworkChanged() || isDown : isDown && this.#hasNetworkChanged()) this.check();
   }
 
   /** Returns the non-urgent datagrams that have arrived since the last call. */

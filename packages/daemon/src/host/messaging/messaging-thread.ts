@@ -58,7 +58,7 @@ const inboxMax = 4096;
 const statusEveryMs = 1000;
 /** How long a due status waits for a heartbeat's turn before the thread wakes just to send it. */
 const statusWaitsMs = 250;
-/** Interval for passing the wall clock to the engine and for reopening links that have returned. */
+/** Interval for passing the wall clock to the engine and for checking the links. */
 const slowChecksEveryMs = 1000;
 /** After a later wake-up, the sockets must be read before anything is sent. */
 const onTimeMs = 2;
@@ -281,10 +281,11 @@ class MessagingLoop {
     const alive = Atomics.load(this.#shared.words, aliveWord);
     if (alive !== this.#alive) this.#step({ input: { type: 'applicationAlive' } });
     this.#alive = alive;
-    if (now - this.#slowChecksAt < slowChecksEveryMs) return;
+    const isPeriodic = now - this.#slowChecksAt >= slowChecksEveryMs;
+    this.#links?.checkIfNeeded?.(isPeriodic);
+    if (!isPeriodic) return;
     this.#slowChecksAt = now;
     this.#step({ input: { type: 'wallClock', wall: systemClock.wall() } });
-    this.#links?.checkIfNeeded?.();
   }
 
   #step({ input, view }: ThreadInput, now = systemClock.now()): void {

@@ -67,7 +67,7 @@ describe('link sockets', () => {
     expect(kept.isWaiting(0)).toBe(false);
     other.close();
     await once(other, 'close');
-    kept.checkIfNeeded();
+    kept.checkIfNeeded(true);
     await vi.waitFor(() => expect(changes).toEqual(['0 down', '0 up']), 3000);
   });
 
@@ -77,10 +77,26 @@ describe('link sockets', () => {
       const { linkMonitor: kept } = keeper(hasNetworkChanged);
       await kept.configure([link(0)]);
       const look = vi.spyOn(kept, 'check');
-      kept.checkIfNeeded();
+      kept.checkIfNeeded(true);
       looks.push(look.mock.calls.length);
     }
     expect(looks).toEqual([0, 1, 1]);
+  });
+
+  test('are checked between the periodic checks only if one is down and the network has changed', async () => {
+    const looks = [];
+    for (const [address, hasChanged] of [
+      ['192.0.2.1', true],
+      ['192.0.2.1', false],
+      ['127.0.0.1', true],
+    ] as const) {
+      const { linkMonitor: kept } = keeper(() => hasChanged);
+      await kept.configure([link(0, { address })]);
+      const look = vi.spyOn(kept, 'check');
+      kept.checkIfNeeded(false);
+      looks.push(look.mock.calls.length);
+    }
+    expect(looks).toEqual([1, 0, 0]);
   });
 
   test('can be added, moved and removed at runtime', async () => {
