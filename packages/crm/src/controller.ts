@@ -364,6 +364,9 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       case 'fenceEnded':
         this.#fenceEnded(input);
         break;
+      case 'heard':
+        this.#grace.heard(input.nodes);
+        break;
       case 'poweredOff':
         this.#grace.poweredOff(input.target, input.devices);
         break;

@@ -23,6 +23,12 @@ export function fencingGraceMs(configuration: Configuration): number {
 
 export const defaultGraceMs = optionValue(clusterOptions['fencing-grace'], undefined);
 
+/**
+ * How long a node that is heard again within its grace period may take to rejoin. The merge waits 250 ms for other nodes,
+ * and the kernel may take a second to repeat an ARP request.
+ */
+export const rejoinMaxMs = 2000;
+
 /** What the default grace period leaves of the shortest recommended watchdog timeout, 5 s. */
 const stopTimeMinMs = 1750;
 

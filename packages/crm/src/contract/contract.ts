@@ -100,6 +100,8 @@ export type CrmInput =
       readonly incarnation?: number;
       readonly reason: string;
     }
+  /** The nodes whose heartbeats are arriving, whether or not they are members. */
+  | { readonly type: 'heard'; readonly nodes: readonly string[] }
   /** These fence devices report a node in its grace period as powered off. */
   | { readonly type: 'poweredOff'; readonly target: string; readonly devices: readonly string[] }
   | { readonly type: 'request'; readonly requestId: string; readonly request: ClientRequest }

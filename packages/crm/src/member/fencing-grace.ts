@@ -5,6 +5,9 @@
  * without quorum knows how long to postpone `no-quorum-policy`. A period ends when the node has rejoined, when it is
  * fenced, when a fence device reports that it is off, or when the time is up. `dc/grace-plan.ts` decides what the DC does
  * in the meantime.
+ *
+ * A node whose heartbeats resume shortly before the time is up gets `rejoinMaxMs` from then on, so that the outage alone
+ * has to fit into the period. That happens once: the period ends if the heartbeats stop again.
  */
 import {
   type Cib,
@@ -13,6 +16,7 @@ import {
   machineName,
   type NodeState,
   quorumWaitMaxMs,
+  rejoinMaxMs,
   reportedWatchdogMs,
   watchdogTimeoutMs,
 } from '@systole/cib';
@@ -65,6 +69,8 @@ export class FencingGrace {
   readonly #parts: FencingGraceParts;
   readonly #absences = new Map<string, Absence>();
   readonly #attributes = new Map<string, NodeState['transientAttributes']>();
+  /** The nodes whose heartbeats are arriving, and since when. */
+  #heardSince: ReadonlyMap<string, Instant> = new Map();
   /** The CIB that `#absences` reflects. */
   #seen: Cib | undefined;
   /** The CIB when quorum was last held; undefined once it has been lost. */
@@ -85,7 +91,20 @@ export class FencingGrace {
 
   /** The grace periods that are running. */
   get periods(): readonly GracePeriod[] {
-    return [...this.#absences.values()].flatMap(({ period }) => period ?? []);
+    return [...this.#absences.values()].flatMap(({ period }) =>
+      period === undefined ? [] : { ...period, until: this.#deadline(period) },
+    );
+  }
+
+  #deadline({ node, since, until }: GracePeriod): Instant {
+    const heardSince = this.#heardSince.get(node);
+    if (heardSince === undefined || heardSince < since || heardSince > until) return until;
+    return Math.max(until, later(heardSince, rejoinMaxMs)) as Instant;
+  }
+
+  heard(nodes: readonly string[]): void {
+    const { now } = this.#parts.context;
+    this.#heardSince = new Map(nodes.map((node) => [node, this.#heardSince.get(node) ?? now]));
   }
 
   /** The periods that the DC plans with. A partition without quorum fences nothing, and plans with the real status. */
@@ -160,7 +179,7 @@ export class FencingGrace {
     if (!isWaiting && this.#timerAt === undefined && this.#watched === '') return [];
     const { now } = this.#parts.context;
     for (const [node, absence] of this.#absences) {
-      if (absence.period !== undefined && absence.period.until <= now)
+      if (absence.period !== undefined && this.#deadline(absence.period) <= now)
         this.#end(absence, `${node} did not return within the fencing grace period`);
     }
     this.#setTimer();
@@ -229,7 +248,7 @@ export class FencingGrace {
     absence.hadGrace = true;
     const text = `waiting up to ${seconds(graceMs)} for ${node} to return, unless it is powered off (fencing-grace)`;
     context.emit(report('warn', 'grace.started', text, { node, graceMs }));
-    if (!isRemote) context.emit({ type: 'expectReturn', node, withinMs: graceMs });
+    if (!isRemote) context.emit({ type: 'expectReturn', node, withinMs: graceMs + rejoinMaxMs });
   }
 
   /** With watchdog fencing, a node that has been silent for `fencing-watchdog-timeout` is known to be dead. */

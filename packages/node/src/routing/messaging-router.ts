@@ -138,7 +138,8 @@ export class MessagingRouter {
         break;
       case 'heard':
         this.#contact = { heard: effect.nodes.map(nameOf), deaf: effect.deaf.map(nameOf) };
-        enqueue({ for: 'network', input: { type: 'heard', nodes: this.#contact.heard } });
+        for (const part of ['network', 'crm'] as const)
+          enqueue({ for: part, input: { type: 'heard', nodes: this.#contact.heard } });
         this.updateFencer();
         break;
       case 'drained':

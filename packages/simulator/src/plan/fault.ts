@@ -115,6 +115,11 @@ export type Fault =
   /** Unlike a partition, it cuts the node off from the clients too. */
   | { readonly kind: 'obstacle'; readonly node: number; readonly obstacle: Obstacle; readonly forMs: number }
   | { readonly kind: 'port'; readonly node: number; readonly fault: PortFault; readonly forMs: number }
+  /**
+   * The node's interfaces are down for `forMs`. If the cluster uses multicast, its heartbeats then resume, but unicast to and from it
+   * is lost for another `resolveMs`, as while an ARP request is waiting to be repeated.
+   */
+  | { readonly kind: 'interfaceDown'; readonly node: number; readonly forMs: number; readonly resolveMs: number }
   | { readonly kind: 'linkDown'; readonly link: number; readonly forMs: number }
   | { readonly kind: 'clog'; readonly side: readonly number[]; readonly forMs: number }
   /** Swizzle-clogging: nodes are clogged one after another and released in a different order. */

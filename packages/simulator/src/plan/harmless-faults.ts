@@ -7,7 +7,7 @@ const harmlessFaults: ReadonlySet<FaultKind> = new Set([
   ...(['partition', 'cut', 'linkDown', 'clog', 'swizzle', 'weather', 'multicastLost', 'mtu', 'replay'] as const),
   ...(['arbiterDown', 'arbiterCut', 'witness', 'clockStep', 'clockSkew', 'serviceDies', 'obstacle'] as const),
   ...(['power', 'powerAll', 'leave', 'upgrade', 'dnsDown', 'attribute', 'slowSubmissions'] as const),
-  ...(['diskFull', 'diskSlow', 'diskHung', 'diskReadOnly', 'rot', 'port'] as const),
+  ...(['diskFull', 'diskSlow', 'diskHung', 'diskReadOnly', 'rot', 'port', 'interfaceDown'] as const),
 ]);
 
 const harmlessCommands: ReadonlySet<OperatorCommand['type']> = new Set([

@@ -146,6 +146,7 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
     weather: Type.Object({ loss: rate, duplication: rate, spikes: rate, spikeMs: ms, corruption: rate }, closed),
     forMs: ms,
   }),
+  interfaceDown: Type.Object({ node, forMs: ms, resolveMs: ms }),
   multicastLost: Type.Object({ node, forMs: ms }),
   mtu: Type.Object({ bytes: whole, forMs: ms }),
   replay: Type.Object({}),

@@ -30,6 +30,7 @@ export interface FaultyParts {
   readonly remotes: RemoteExecutors;
   readonly guests: Guests;
   readonly network: Network;
+  readonly hasMulticast: boolean;
   readonly serviceNetwork: ServiceNetwork | undefined;
   readonly ports: ServicePorts;
   readonly services: Services;
@@ -110,6 +111,12 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
     case 'partition':
       separate(fault.side, allBut(fault.side), fault.forMs);
       break;
+    case 'interfaceDown': {
+      const { node, forMs, resolveMs } = fault;
+      separate([node], [...allBut([node]), arbiterAddress], forMs);
+      if (parts.hasMulticast) network.loseUnicast(node, forMs + resolveMs);
+      break;
+    }
     case 'cut':
       network.cut(fault.from, fault.to, fault.forMs);
       break;

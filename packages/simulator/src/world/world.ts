@@ -290,6 +290,7 @@ export class World {
       remotes,
       guests,
       network,
+      hasMulticast: settings.multicast,
       serviceNetwork,
       ports,
       services,

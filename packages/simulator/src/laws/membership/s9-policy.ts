@@ -5,7 +5,7 @@
  * Deadlines are suspended while a fault can explain a delay: a pause or a broken agent can delay any stop, and after a
  * failed stop only fencing by the other partition can stop the service.
  */
-import { readClusterOptions } from '@systole/cib';
+import { readClusterOptions, rejoinMaxMs } from '@systole/cib';
 import { WATCHDOG_MS } from '../../world/machines/machine-control.ts';
 import type { WorldEvent } from '../../reporting/world-event.ts';
 import { type ClusterSettings, hasWatchdogs, primitivesOf } from '../../plan/settings.ts';
@@ -47,6 +47,8 @@ export function followsNoQuorumPolicy(settings: ClusterSettings): Law {
   const orderlyMs = ORDERLY_MS + ORDERLY_EACH_MS * primitivesOf(settings.resources).length;
   /** For each daemon, whether its CIB predates the operator's first change, which sets the policy. */
   const isPolicyMissing = new Map<number, boolean>();
+  /** For each daemon, the nodes that it hears, and the times at which it began to hear one. */
+  const contacts = new Map<number, { readonly nodes: readonly number[]; readonly times: readonly number[] }>();
   let disturbedUntil = 0;
   let nextCheckAt = Infinity;
   const hasWatchdog = hasWatchdogs(settings);
@@ -91,9 +93,12 @@ export function followsNoQuorumPolicy(settings: ClusterSettings): Law {
       }
       const since = lostSince.get(daemon);
       if (since === undefined) continue;
-      // The policy applies once the grace period of the lost nodes has ended.
+      // The policy applies once the grace period of the lost nodes has ended, and those heard again in it have had time to rejoin.
+      const graceEnd = since + (settings.fencing ? (settings.graceMs ?? 0) : 0);
+      const returns = (contacts.get(daemon)?.times ?? []).filter((at) => at > since && at <= graceEnd);
       const begin = Math.max(
-        since + (settings.fencing ? (settings.graceMs ?? 0) : 0),
+        graceEnd,
+        ...returns.map((at) => at + rejoinMaxMs),
         disturbedUntil,
         blocked.maintenanceEndedAt(machine),
       );
@@ -136,6 +141,12 @@ export function followsNoQuorumPolicy(settings: ClusterSettings): Law {
               readClusterOptions(seen.effect.after.configuration).written('no-quorum-policy') === undefined,
             );
           if (seen.part !== 'messaging') break;
+          if (seen.effect.type === 'heard') {
+            const { nodes: before = [], times = [] } = contacts.get(daemon) ?? {};
+            const { nodes } = seen.effect;
+            const isNew = nodes.some((node) => !before.includes(node));
+            contacts.set(daemon, { nodes, times: isNew ? [...times, world.now] : times });
+          }
           if (seen.effect.type === 'quorum') noteQuorum(daemon, lastReport?.quorum === 'held', world.now);
           const isChange =
             seen.effect.type === 'quorum' || seen.effect.type === 'view' || seen.effect.type === 'viewActive';

@@ -2,7 +2,7 @@
  * The virtual network, which carries datagrams between machines over several links.
  *
  * Its faults are loss, duplication, latency spikes, one-way cuts, clogging (datagrams are held, then released in random
- * order), loss of multicast, a reduced MTU, flipped bits, and replay of recorded datagrams by a third party.
+ * order), loss of multicast or unicast, a reduced MTU, flipped bits, and replay of recorded datagrams by a third party.
  */
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import { between, draw, share } from '../../determinism/random-choices.ts';
@@ -62,6 +62,7 @@ export class Network {
   readonly #cut = new Map<number, number>();
   readonly #clogged = new Map<number, { readonly until: number; readonly held: (() => void)[] }>();
   readonly #noMulticast = new Map<number, number>();
+  readonly #noUnicast = new Map<number, number>();
   readonly #counters = new Int32Array(NODES * NODES * LINKS);
   readonly #recorded: { readonly to: number; readonly datagram: Datagram }[] = [];
   #weather: NetworkConditions = calm;
@@ -120,6 +121,11 @@ export class Network {
     this.#noMulticast.set(node, this.#events.now + durationMs);
   }
 
+  /** Drops unicast datagrams to and from the node. */
+  loseUnicast(node: number, durationMs: number): void {
+    this.#noUnicast.set(node, this.#events.now + durationMs);
+  }
+
   /** Drops datagrams larger than `mtu` bytes. */
   limit(mtu: number): void {
     this.#mtu = mtu;
@@ -137,6 +143,7 @@ export class Network {
     this.#cut.clear();
     this.#clogged.clear();
     this.#noMulticast.clear();
+    this.#noUnicast.clear();
     this.#weather = calm;
     this.#mtu = Infinity;
   }
@@ -159,6 +166,7 @@ export class Network {
     if (this.#cut.size > 0 && (this.#cut.get(path) ?? 0) > now) return;
     if (bytes.byteLength + 28 > this.#mtu) return;
     if (via === 'multicast' && (this.#noMulticast.get(to) ?? 0) > now) return;
+    if (via === 'unicast' && Math.max(this.#noUnicast.get(from) ?? 0, this.#noUnicast.get(to) ?? 0) > now) return;
     const { loss, duplication, spikes, spikeMs, corruption } = this.#weather;
     if (loss > 0 && share(this.#seed, 'loss', path, count) < loss) return;
     const chance = draw(this.#seed, 'delay', path, count);
