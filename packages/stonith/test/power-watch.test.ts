@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import type { Fence } from '../src/contract/contract.ts';
 import { type Agent, description, device, level, usualActions, VirtualFencers } from './virtual-fencers.ts';
 
 /** Two members, and `gamma`, which is lost. `status` holds each agent's exit code for that action; without one it hangs. */
@@ -103,6 +104,78 @@ describe('the power state of a lost node', () => {
     fencers.give('alpha', { type: 'fence', requestId: 'x', target: 'gamma', action: 'off', timeoutMs: 20_000 });
     fencers.runFor(200);
     expect(fencers.answer('x')).toMatchObject({ outcome: 'ok', devices: ['ipmi'] });
+  });
+});
+
+describe('a device that has just reported a lost node as off', () => {
+  interface Case {
+    readonly agent?: string;
+    readonly stdout?: string;
+    readonly parameters?: Record<string, string>;
+    readonly request?: Partial<Fence>;
+    readonly before?: (fencers: VirtualFencers) => void;
+    readonly during?: (fencers: VirtualFencers) => void;
+    readonly after?: (fencers: VirtualFencers) => void;
+  }
+
+  /** The originator's agent calls after the first `status`. */
+  function calls({ agent = 'fence_apc', stdout = 'Status: OFF\n', ...given }: Case): readonly string[] {
+    const run: Agent = ({ action }) => {
+      if (action === 'metadata') return { ms: 10, code: 0, stdout: description(agent, usualActions) };
+      return action === 'status' ? { ms: 50, code: 2, stdout } : { ms: 100, code: 0 };
+    };
+    const fencers = new VirtualFencers(['alpha', 'beta'], { [agent]: run });
+    fencers.devices(device('pdu1', agent, { ...hosts, ...given.parameters }));
+    given.before?.(fencers);
+    watch(fencers, 'gamma');
+    fencers.runFor(20);
+    given.during?.(fencers);
+    fencers.runFor(100);
+    given.after?.(fencers);
+    expect(fencers.fence('alpha', 'gamma', { action: 'reboot', delayMs: -1, ...given.request }).outcome).toBe('ok');
+    fencers.runFor(2000);
+    return fencers.calls.flatMap(({ node, action }) => (node === 'alpha' ? [action] : [])).slice(1);
+  }
+
+  const heardBriefly = (fencers: VirtualFencers): void => {
+    fencers.members(['alpha', 'beta'], true, ['alpha', 'beta', 'gamma']);
+    fencers.members(['alpha', 'beta']);
+  };
+
+  test('is not asked to switch it off, and still completes a reboot', () => {
+    expect(calls({})).toEqual(['on']);
+    expect(calls({ request: { action: 'off' } })).toEqual([]);
+  });
+
+  test('is not asked again whether it knows the node', () => {
+    const all = calls({ parameters: { pcmk_host_check: 'status' }, during: (fencers) => fencers.runFor(50) });
+    expect(all).toEqual(['status', 'on']);
+  });
+
+  test.for<[string, Case]>([
+    ['the agent only exited with 2', { stdout: '' }],
+    ['the agent is not known to cut power', { agent: 'fence_a' }],
+    ['the device only isolates the node', { parameters: { pcmk_cuts_power: 'false' } }],
+    ['another action is configured for status', { parameters: { pcmk_status_action: 'monitor' } }],
+    ['the node was heard during the query', { during: heardBriefly }],
+    ['the node was heard since', { after: heardBriefly }],
+    ['the report is a second old', { after: (fencers) => fencers.runFor(1000) }],
+    ['a delay applies', { request: { delayMs: 0 } }],
+    [
+      'the device was reconfigured',
+      { after: (fencers) => fencers.devices(device('pdu1', 'fence_apc', { ...hosts, ip: '192.0.2.1' })) },
+    ],
+  ])('switches it off anyway if %s', ([, given]) => {
+    expect(calls({ ...given, request: { action: 'off', ...given.request } })).toContain('off');
+  });
+
+  test('switches off both power supplies of a level', () => {
+    const before = (fencers: VirtualFencers): void => {
+      const supply = (ip: string): ReturnType<typeof device> => device(`pdu${ip}`, 'fence_apc', { ...hosts, ip });
+      fencers.devices(supply('1'), supply('2'));
+      fencers.levels(level('gamma', 1, 'pdu1', 'pdu2'));
+    };
+    expect(calls({ before })).toEqual(['status', 'off', 'off', 'on', 'on']);
   });
 });
 

@@ -66,7 +66,9 @@ export class Provider {
     this.#own = own;
     this.catalog = new Catalog(node, places, firstExisting);
     this.#jobs = new Jobs((effect) => context.emit(effect));
-    this.#targetQueries = new TargetQueries(this.catalog, this.#jobs);
+    this.#targetQueries = new TargetQueries(this.catalog, this.#jobs, (device, target) =>
+      this.power.hasOffReading(device, target),
+    );
     this.power = new PowerQueries(context, this.catalog, this.#jobs, (answer) => own.powerAnswered(answer));
     this.powerOns = new PowerOns(context, this.catalog, this.#jobs);
     this.trust = new DeviceTrust(context, this.catalog);
@@ -144,6 +146,11 @@ export class Provider {
     const isUnannounced = needsReader(device.config) && !this.#context.isMember(target);
     this.#performing.set(job, { from, message, before, isUnannounced });
     this.#freeDevice(id);
+    if (this.power.takeOffReading(device, message)) {
+      if (this.#powersOnLater(device, message)) this.powerOns.offBegins(message);
+      this.#jobEnded({ id: job, device: id, outcome: 'ok', exitCode: 0, stdout: '', reason: '' });
+      return;
+    }
     this.#jobs.start(
       {
         id: job,
@@ -253,6 +260,7 @@ export class Provider {
   membersChanged(): void {
     for (const performing of this.#performing.values())
       if (this.#context.isMember(performing.message.target)) performing.hasRejoined = true;
+    this.power.membersChanged();
     this.#proxyReports.membersChanged();
   }
 

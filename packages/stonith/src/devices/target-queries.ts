@@ -38,8 +38,11 @@ export class TargetQueries {
   readonly #queries = new Map<string, TargetQuery>();
   /** Devices whose list action is running. */
   readonly #listing = new Set<string>();
+  /** Whether a device has just answered `status` for the target. */
+  readonly #hasAnswered: (device: DeviceState, target: string) => boolean;
 
-  constructor(catalog: Catalog, jobs: Jobs) {
+  constructor(catalog: Catalog, jobs: Jobs, hasAnswered: (device: DeviceState, target: string) => boolean) {
+    this.#hasAnswered = hasAnswered;
     this.#catalog = catalog;
     this.#jobs = jobs;
   }
@@ -67,6 +70,10 @@ export class TargetQueries {
         this.#askList(device, query.timeoutMs, now);
         break;
       case 'askStatus':
+        if (this.#hasAnswered(device, query.target)) {
+          query.capable.add(id);
+          break;
+        }
         query.waiting.add(id);
         this.#ask(device, 'status', statusJob(query.id, id), query, now);
         break;

@@ -2,8 +2,8 @@
  * Polls fence devices for the power state of lost nodes during their grace period, and notifies all members when one is
  * off.
  *
- * The result only ends the wait. It is never a fencing confirmation, so a wrong one cannot cause a split brain. If a
- * device fails or cannot report the state, the node gets its full grace period.
+ * The result only ends the wait, and the node is then fenced as usual. If a device fails or cannot report the state, the
+ * node gets its full grace period.
  */
 import { idMaker, sameName } from '@systole/kernel';
 import type { FencerContext } from '../contract/fencer-context.ts';

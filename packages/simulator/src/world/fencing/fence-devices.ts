@@ -101,7 +101,9 @@ export class FenceDevices {
     const offBy = this.#halfOff.get(target);
     switch (action) {
       case 'status':
-        return { code: this.#power.isOn(target) && offBy !== device ? 0 : 2, stdout: '', stderr: '' };
+        return this.#power.isOn(target) && offBy !== device
+          ? done('Status: ON\n')
+          : { code: 2, stdout: 'Status: OFF\n', stderr: '' };
       case 'off':
         if (this.#power.supplies > 1 && (offBy ?? device) === device) this.#halfOff.set(target, device);
         else {
