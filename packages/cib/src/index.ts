@@ -99,6 +99,8 @@ export {
   type OperationRecord,
   type OperationResult,
   type ResourceHistory,
+  cancelledName,
+  impliedMonitorName,
   startCallsName,
   isReloadRecord,
   machineName,

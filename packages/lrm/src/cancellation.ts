@@ -1,8 +1,9 @@
 /** Cancels operations: recurring ones, queued ones, and the one in progress if its result is no longer needed. */
+import { cancelledName } from '@systole/cib';
 import type { LrmContext } from './lrm-context.ts';
 import type { Cancel } from './contract.ts';
 import { cancelled, withoutRun } from './run-outcome.ts';
-import { operationKey } from './record.ts';
+import { lastFailureId, operationKey } from './record.ts';
 import { report } from './reporting.ts';
 import {
   type Current,
@@ -31,6 +32,7 @@ export class Cancellation {
     const state = this.#context.resources.get(resource);
     const wasKnown = state !== undefined && this.#one(state, operation, intervalMs);
     const removed = state !== undefined && wasKnown ? dropRecord(state, operation, intervalMs) : [];
+    if (state !== undefined && this.#markFailureRecord(state, input, removed)) return;
     if (removed.length > 0 && state !== undefined) this.#context.save(state);
     this.#context.emit({
       type: 'operationCancelled',
@@ -41,6 +43,41 @@ export class Cancellation {
       wasKnown,
       removed,
     });
+  }
+
+  /**
+   * A failure record outlives its recurring operation, so it has to show that the operation no longer runs. Returns true if
+   * there is one. The reply is then a cancelled result, because only a result can change a record.
+   */
+  #markFailureRecord(state: ResourceState, input: Cancel, removed: readonly string[]): boolean {
+    const { operationId, resource, operation, intervalMs } = input;
+    const failure = state.records.get(lastFailureId(resource));
+    if (operationId === undefined || intervalMs === 0) return false;
+    if (failure?.operation !== operation || failure.intervalMs !== intervalMs) return false;
+    const marked = { ...failure, other: { ...failure.other, [cancelledName]: 'true' } };
+    state.records.set(marked.id, marked);
+    this.#context.save(state);
+    this.#context.emit({
+      type: 'operationEnded',
+      operationId,
+      resource,
+      agent: state.agent,
+      record: {
+        id: operationKey(resource, operation, intervalMs),
+        operation,
+        intervalMs,
+        callId: failure.callId,
+        status: cancelled.status,
+        exitCode: cancelled.exitCode,
+      },
+      alsoChanged: [marked],
+      removed,
+      output: '',
+      hasSucceeded: true,
+      isRecurring: true,
+      expectedExitCode: cancelled.exitCode,
+    });
+    return true;
   }
 
   /** Cancels all recurring operations of a resource, and reports each one. */

@@ -63,7 +63,7 @@ export interface Execute {
  */
 export interface Cancel {
   readonly type: 'cancel';
-  /** Present if the caller wants an `operationCancelled` with its id. */
+  /** Present if the caller wants a reply with its id: `operationCancelled`, or `operationEnded` if a failure record changes. */
   readonly operationId?: string;
   readonly resource: string;
   readonly operation: string;

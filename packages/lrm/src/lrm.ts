@@ -79,6 +79,7 @@ import {
   stopBefore,
   takeOver,
 } from './started-with.ts';
+import { reportsPromoted, withAssumedRole } from './promoted-role.ts';
 import { Cancellation } from './cancellation.ts';
 import { isAmbiguous, isSelfHealing } from './confirmation.ts';
 import { checkDuration, degraded, enforceCheck, isHotStandby } from './health-check.ts';
@@ -301,7 +302,11 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     const before = state.recurring.get(key);
     const last = before?.last;
     if (before?.request.operationId !== request.operationId) this.#cancellation.answerWaiting(before);
-    state.recurring.set(key, { request, mustReport: true, ...(last === undefined ? {} : { last }) });
+    state.recurring.set(key, {
+      request,
+      mustReport: true,
+      ...defined({ last, hasReportedRole: before?.hasReportedRole }),
+    });
     const { current } = state;
     if (current !== undefined && isRunOf(current, request) && !current.isCancelled) {
       if (isSameRun(current.request, request)) {
@@ -506,11 +511,12 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     });
   }
 
-  #recurringEnded(state: ResourceState, current: Current, ended: RunOutcome): void {
+  #recurringEnded(state: ResourceState, current: Current, run: RunOutcome): void {
     const { request } = current;
     const key = recurringKey(request.operation, request.intervalMs);
     const recurring = state.recurring.get(key);
-    if (ended.result.status === executionStatus.cancelled || recurring === undefined) return;
+    if (run.result.status === executionStatus.cancelled || recurring === undefined) return;
+    const ended = { ...run, result: withAssumedRole(recurring, run.result) };
     const failingSince =
       current.check === undefined ? undefined : (recurring.failingSince ?? current.begunAt ?? this.#context.now);
     const verdict = this.#verdictOn(state, current, recurring, ended.result, failingSince);
@@ -543,6 +549,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
       checkFailures,
       last: { status, exitCode: code, changedAt, health, excuse },
       mustReport: false,
+      hasReportedRole: recurring.hasReportedRole === true || reportsPromoted(run.result),
       ...defined({ failingSince }),
     });
     if (!isSame || last.excuse !== excuse || recurring.mustReport || request.notify === 'always') {

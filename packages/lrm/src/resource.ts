@@ -82,6 +82,8 @@ export interface Recurring {
   };
   /** The operation was requested again, so its next result is reported even if unchanged. */
   readonly mustReport: boolean;
+  /** The agent has reported the promoted role to this monitor (`promoted-role.ts`). */
+  readonly hasReportedRole?: boolean;
   /** The previous run failed ambiguously, and was not reported. The next result decides. */
   readonly isConfirming?: true;
   /** When the first of the consecutive runs began whose health check failed. */

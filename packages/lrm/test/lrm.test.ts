@@ -178,6 +178,19 @@ describe('the order of operations', () => {
     expect(host.lrm.history()).toEqual([]);
   });
 
+  test('a cancelled monitor keeps its failure record, which shows that it no longer runs', () => {
+    const host = new VirtualHost();
+    host.give(execute('monitor', { intervalMs: 10_000 }));
+    host.finish('web', 7);
+    const cancel = { type: 'cancel', resource: 'web', operation: 'monitor', intervalMs: 10_000 } as const;
+    const marked = { id: 'web_last_failure_0', exitCode: 7, other: { 'is-cancelled': 'true' } };
+    expect(endedOf(host.give({ ...cancel, operationId: 'op_x' }))).toMatchObject([
+      { operationId: 'op_x', record: { status: 1 }, hasSucceeded: true, alsoChanged: [marked] },
+    ]);
+    expect(host.lrm.history()[0]?.operations).toMatchObject([marked]);
+    expect(host.timers.size).toBe(0);
+  });
+
   test('a queued start is refused if it is no longer permitted', () => {
     const host = new VirtualHost();
     host.give(execute('monitor', { resource: 'web' }), execute('start', { resource: 'web' }));

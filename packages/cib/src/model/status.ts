@@ -162,6 +162,12 @@ export const reloadName = 'is-reload';
 
 export const isReloadRecord = ({ other }: OperationRecord): boolean => other?.[reloadName] !== undefined;
 
+/** A key in the `other` attributes of a recurring operation's failure record, which outlives it: the operation was cancelled since. */
+export const cancelledName = 'is-cancelled';
+
+/** A meta attribute of a monitor that the cluster has added for the promoted role. */
+export const impliedMonitorName = 'implied';
+
 /** A key in the `other` attributes of a guest connection's record: the resource that the guest node runs in. */
 export const machineName = 'guest-machine';
 

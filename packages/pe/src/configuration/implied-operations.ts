@@ -2,11 +2,13 @@
  * What a configuration may leave out: every resource is monitored, and an operation has the timeout that its agent recommends.
  * Pacemaker does neither, so its inputs are planned as they are written.
  */
-import { type Cib, type RecommendedTimeouts, recommendedTimeouts } from '@systole/cib';
+import { type Cib, impliedMonitorName, type RecommendedTimeouts, recommendedTimeouts } from '@systole/cib';
 import type { Context } from './context.ts';
 import type { ConfiguredOperation, PrimitiveDefinition } from './definition.ts';
 
 const impliedIntervalMs = 10_000;
+/** Tells the executor that the agent may never have had to report the promoted role. */
+const impliedMeta = [{ pairs: [{ name: impliedMonitorName, value: 'true' }] }];
 
 export const isMonitor = ({ name, intervalMs, source }: ConfiguredOperation): boolean =>
   name === 'monitor' && intervalMs > 0 && source.role !== 'Stopped';
@@ -45,9 +47,12 @@ export function withMonitors(
   if (operations.length === definition.operations.length) return definition;
   // If the operator has given another role or the probe more time, the agent needs that here too.
   const timeout = definition.operations.find((one) => one.name === 'monitor' && one.source.timeout)?.source.timeout;
-  const timed = (one: ConfiguredOperation): ConfiguredOperation =>
-    timeout === undefined || definition.operations.includes(one) ? one : { ...one, source: { ...one.source, timeout } };
-  return { ...definition, operations: operations.map(timed) };
+  const completed = (one: ConfiguredOperation): ConfiguredOperation => {
+    if (definition.operations.includes(one)) return one;
+    const meta = one.source.role === 'Promoted' ? impliedMeta : [];
+    return { ...one, source: { ...one.source, meta, ...(timeout !== undefined && { timeout }) } };
+  };
+  return { ...definition, operations: operations.map(completed) };
 }
 
 /** As in the metadata of the systemd driver: longer than systemd's own limit, so that systemd ends a slow operation. */

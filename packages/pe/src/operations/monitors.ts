@@ -1,5 +1,5 @@
 /** Compares the recurring operations that are running with those that should be. */
-import type { OperationRecord } from '@systole/cib';
+import { cancelledName, type OperationRecord } from '@systole/cib';
 import { executionStatus } from '@systole/kernel';
 import type { ConfiguredOperation } from '../configuration/definition.ts';
 import type { History, InstanceRole, Node, Observation, PrimitiveInstance } from '../observe/cluster-state.ts';
@@ -52,8 +52,8 @@ function covers({ source }: ConfiguredOperation, role: InstanceRole): boolean {
   return source.role === undefined ? role !== 'Promoted' && role !== 'Stopped' : source.role === role;
 }
 
-const isRunning = ({ intervalMs, status }: OperationRecord): boolean =>
-  intervalMs > 0 && status !== executionStatus.cancelled;
+const isRunning = ({ intervalMs, status, other }: OperationRecord): boolean =>
+  intervalMs > 0 && status !== executionStatus.cancelled && other?.[cancelledName] === undefined;
 
 /** A failure record outlives its operation, so a cancellation based on it would be repeated in every transition. */
 const isCancellable = (record: OperationRecord): boolean => isRunning(record) && !isFailureRecord(record);
@@ -122,7 +122,7 @@ const purposes: Readonly<Partial<Record<InstanceRole, string>>> = {
   Stopped: 'it must not run there',
 };
 
-/** A monitor that has failed from its first run has only a failure record, which represents it until it expires. */
+/** A monitor that has failed from its first run has only a failure record, which represents it until it expires or is cancelled. */
 const standsForMonitor = (record: OperationRecord, { role, current, expired }: Observation): boolean =>
   !isFailureRecord(record) ||
   (role !== 'Stopped' &&

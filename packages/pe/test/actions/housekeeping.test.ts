@@ -13,6 +13,12 @@ describe('monitors', () => {
     expect(next(cluster.replace(`${basics}${web} meta target-role=Stopped`)).actions).toEqual(['stop web n1']);
   });
 
+  test('the implied monitor of the promoted role tells the executor that it is implied', () => {
+    const script = `${monitored} role=Unpromoted\nclone webs web meta promotable=true clone-max=1\nlocation l webs role=Promoted 100: n1`;
+    const cluster = running('').replace(`${basics}${script}`).setAttribute('n1', 'master-web', '10');
+    expect(next(cluster).find('monitor/11000 web:0 n1').meta).toMatchObject({ implied: 'true' });
+  });
+
   test('a failed stop has ended the monitors, so maintenance has none to cancel', () => {
     const cluster = running(`${monitored} op stop on-fail=block`).inject({ results: ['web_stop_0@n1=1'] });
     expect(next(cluster.setAttribute('n1', 'maintenance', 'true')).actions).toEqual([]);

@@ -61,14 +61,6 @@ const isRepeatedStop = ({ operation, resource }: TransitionAction, { status }: C
     ),
   );
 
-/** A monitor that failed from its first run has only a failure record. That outlives the monitor, so every plan cancels it again. */
-const isRepeatedCancel = ({ operation, resource, node, intervalMs }: TransitionAction, { status }: Cib): boolean =>
-  operation === 'cancel' &&
-  status.nodes
-    .filter(({ id, name = id }) => name === node)
-    .flatMap(({ history }) => history.filter(({ id }) => id === resource).flatMap(({ operations }) => operations))
-    .every((record) => record.intervalMs !== intervalMs || record.id.endsWith('_last_failure_0'));
-
 const retriedEvents: ReadonlySet<string> = new Set(['fencing.failed', 'fencing.refused', 'operation.refused']);
 
 const nameOf = ({ key, node }: TransitionAction): string => `${key} on ${node}`;
@@ -143,9 +135,7 @@ function workLeft({ cib, asked, isRetrying }: Planner, engine: Engine): readonly
   const outcome = engine({ ...asked.cib, status: cib.status }, asked.at);
   if (outcome.type === 'failed') return [`an error: ${outcome.message}`];
   const { actions } = outcome.transition;
-  return actions
-    .filter((action) => isWork(action) && !isRepeatedStop(action, cib) && !isRepeatedCancel(action, cib))
-    .map(nameOf);
+  return actions.filter((action) => isWork(action) && !isRepeatedStop(action, cib)).map(nameOf);
 }
 
 /** The DC plans no more after a transition that went as expected, so that transition must have been the last one needed. */
