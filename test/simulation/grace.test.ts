@@ -196,7 +196,39 @@ test.for([
   expect(simulate(outage, { ...settings, graceMs: defaultGraceMs }).harm).toEqual([]);
 });
 
+test.for([{ nodes: 3 }, { nodes: 2, quorum: 'twoNode' }, { noQuorumPolicy: 'suicide' }] as const)(
+  'a node that is heard again in time may finish a slow merge: %o',
+  (settings) => {
+    const outage = (node: number): Fault => ({ kind: 'interfaceDown', node, forMs: 2999, resolveMs: 1000 });
+    const faults = [
+      [0, outage(1)],
+      [6, outage(2)],
+    ] as const;
+    expect(simulate(faults, { ...settings, multicast: true, graceMs: defaultGraceMs }).harm).toEqual([]);
+  },
+);
+
+const isolated = (forMs: number): Fault => ({ kind: 'partition', side: [1], forMs });
+const deaf = [0, { kind: 'cut', from: [2, 3], to: [1], forMs: 12_000 }] as const;
+
+test.for([
+  { link: 'one-way from the start', faults: [deaf], endsAfterS: 3.25 },
+  { link: 'one-way from the last moment', faults: [deaf, [0, isolated(3200)]], endsAfterS: 4.8 },
+  {
+    link: 'flapping',
+    faults: [deaf, ...[0, 1, 2, 3, 4, 5, 6].map((at) => [at, isolated(900)] as const)],
+    endsAfterS: 3.25,
+  },
+] as const)('a link that is $link does not postpone the recovery further', ({ faults, endsAfterS }) => {
+  const { first } = simulate(faults, { graceMs: defaultGraceMs });
+  const waitedS = first(/n2 +grace\.ended/) - first(/n2 +grace\.started/);
+  expect(waitedS).toBeGreaterThan(endsAfterS - 0.1);
+  expect(waitedS).toBeLessThan(endsAfterS + 0.5);
+  expect(first(/n[23] +agent start of web/)).toBeLessThan(10);
+});
+
 test('by default, a power cut is not waited for', () => {
   const { first } = simulate([[0, { kind: 'power', node: 1, forMs: 8000 }]], { graceMs: defaultGraceMs });
   expect(first(/fencing\.requested/)).toBeLessThan(0.6);
+  expect(first(/agent start of web/)).toBeLessThan(0.7);
 });

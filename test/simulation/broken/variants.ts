@@ -233,6 +233,15 @@ export const variants: readonly Variant[] = [
     ...inMixedSeeds(3),
   },
   {
+    name: 'grace period: a node that is heard again gets no time to rejoin',
+    file: 'crm/src/member/fencing-grace.ts',
+    find: 'later(heardSince, rejoinMaxMs)',
+    replace: 'heardSince',
+    scenario: 'S26-slow-merge.json',
+    seeds: 1,
+    took: 1,
+  },
+  {
     name: 'pending operations: those on different nodes never conflict',
     file: 'crm/src/dc/hold-back.ts',
     find: '(affectsOthers(operation) && affectsOthers(running.operation))',

@@ -15,7 +15,7 @@ import { failoverPlan } from './failovers.ts';
 import { fastFailoverPlan } from './fast-failover.ts';
 import type { AgentFault, Fault, FaultKind, NetworkConditions } from './fault.ts';
 import type { FaultPlan, PlanEntry } from './fault-plan.ts';
-import { withGrace } from './grace.ts';
+import { withDefaultGraceShare, withGrace } from './grace.ts';
 import { leavesNodesAbleToStop } from './harmless-faults.ts';
 import { hotStandbyPlan } from './hot-standby.ts';
 import { withLongTimeouts } from './long-operations.ts';
@@ -58,18 +58,18 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
     const witness = defined({ witness: limits.witness });
     return carelessPlan(seed, settingsFor(seed, { ...quickLimits, ...witness }, carelessFoundersFor(seed)));
   }
-  if (limits.hasServices === true) return combinedServicesPlan(seed, limits);
+  if (limits.hasServices === true) return withDefaultGraceShare(combinedServicesPlan(seed, limits));
   if (limits.hasPowerFaults === true) return powerFaultPlan(seed);
   if (limits.hasReboots === true) return rebootPlan(seed);
   if (limits.isSelfHealing === true) return failingApplicationsPlan(seed);
   if (limits.hasHealthChecks === true) return failingChecksPlan(seed);
   if (limits.hasDeploys === true) return deployPlan(seed);
-  if (limits.hasRolls === true) return rollingRestartPlan(seed);
+  if (limits.hasRolls === true) return withDefaultGraceShare(rollingRestartPlan(seed));
   if (limits.hasVolume === true) return volumePlan(seed);
-  if (limits.hasFastFailover === true) return fastFailoverPlan(seed);
+  if (limits.hasFastFailover === true) return withDefaultGraceShare(fastFailoverPlan(seed));
   if (limits.hasClients === true) return clientProbePlan(seed);
-  if (limits.hasHotStandby === true) return hotStandbyPlan(seed);
-  if (limits.hasWatchdogFaults === true) return watchdogFaultPlan(seed);
+  if (limits.hasHotStandby === true) return withDefaultGraceShare(hotStandbyPlan(seed));
+  if (limits.hasWatchdogFaults === true) return withDefaultGraceShare(watchdogFaultPlan(seed));
   if (limits.changesQuorum === true) return quorumChangePlan(seed);
   if (limits.isFailover === true) return failoverPlan(seed);
   const isResized = limits.isResized === true;
@@ -109,7 +109,9 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
   const isPlain = situation === undefined && limits.isStopped !== true;
   const plan = isResized
     ? withMemberChanges(plain)
-    : withGrace(isPlain ? withPreludes(plain) : withDegradedPrelude(plain), limits.hasGrace === true);
+    : withDefaultGraceShare(
+        withGrace(isPlain ? withPreludes(plain) : withDegradedPrelude(plain), limits.hasGrace === true),
+      );
   const stopped = limits.isStopped === true ? withClusterStops(plan) : plan;
   // A drain and `cluster stop --all` unmount the file system by stopping its resource.
   const needsResource = settings.locks === true && (isResized || limits.isStopped === true);

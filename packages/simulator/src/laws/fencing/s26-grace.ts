@@ -8,6 +8,7 @@
  */
 import { type Cib, clusterOption, defaultGraceMs, hasGraceSetting, type NodeState } from '@systole/cib';
 import type { Fault } from '../../plan/fault.ts';
+import { outageMaxMs, resolveMaxMs } from '../../plan/grace.ts';
 import { type ClusterSettings, hasWatchdogs } from '../../plan/settings.ts';
 import { WATCHDOG_MS } from '../../world/machines/machine-control.ts';
 import { isRemoteMachine } from '../../world/machines/machine-names.ts';
@@ -24,13 +25,13 @@ const powerCheckMs = 500;
 
 export const graceLaws = (settings: ClusterSettings): readonly Law[] =>
   settings.graceMs === undefined || !settings.fencing
-    ? [hasNoGracePeriod()]
+    ? [hasNoGracePeriod(), ...(settings.fencing ? [waitsForLostNodes(settings)] : [])]
     : [waitsForLostNodes(settings), pauseRestartsNothing(settings), powerCutIsNotWaitedFor(settings)];
 
 /** Without fencing, only a prompt stop on the other side of a partition prevents a second copy. */
 function hasNoGracePeriod(): Law {
-  /** The daemons that have the operator's configuration. Until then, the default applies. */
-  const configured = new Set<number>();
+  /** The daemons whose configuration is still empty. The default applies to them, and there is nothing to run twice. */
+  const unconfigured = new Set<number>();
   return {
     id,
     statement: 'there is no grace period if it is turned off or fencing is disabled',
@@ -40,10 +41,10 @@ function hasNoGracePeriod(): Law {
       if (effect.type === 'cibChanged') {
         const { configuration } = effect.after;
         const isOff = hasGraceSetting(configuration) || !clusterOption(configuration, 'fencing-enabled');
-        configured[isOff ? 'add' : 'delete'](event.daemon);
+        unconfigured[isOff || configuration.resources.length > 0 ? 'delete' : 'add'](event.daemon);
       }
-      if (effect.type !== 'report' || effect.event !== 'grace.started' || !configured.has(event.daemon))
-        return undefined;
+      if (effect.type !== 'report' || effect.event !== 'grace.started') return undefined;
+      if (unconfigured.has(event.daemon) && effect.fields['graceMs'] === defaultGraceMs) return undefined;
       return `${world.nameOf(event.machine)} begins a grace period, which must not apply in this cluster`;
     },
   };
@@ -96,6 +97,8 @@ function waitsForLostNodes({ watchdog, graceMs: configuredMs = 0 }: ClusterSetti
 
 /** A watchdog keeps running during a pause, and resets the machine. `fast-failover` gives up the pauses that outlast it. */
 function fitsIntoGrace(fault: Fault, settings: ClusterSettings): boolean {
+  if (fault.kind === 'interfaceDown' && !hasWatchdogs(settings) && settings.fastFailoverMs === undefined)
+    return fault.forMs < outageMaxMs(settings.graceMs ?? 0) && fault.resolveMs <= resolveMaxMs;
   if (fault.kind !== 'pause' && fault.kind !== 'remotePause') return false;
   if (fault.forMs + rejoinMs > (settings.fastFailoverMs ?? Infinity)) return false;
   return fault.forMs + rejoinMs <= (hasWatchdogs(settings) ? WATCHDOG_MS / 2 : (settings.graceMs ?? 0));
@@ -107,7 +110,7 @@ function pauseRestartsNothing(settings: ClusterSettings): Law {
   const movable = statelessIds(settings).filter((one) => settings.resources.some((resource) => resource.id === one));
   return {
     id,
-    statement: 'a pause within the grace period stops, restarts and fences nothing',
+    statement: 'a pause or network outage within the grace period stops, restarts and fences nothing',
     see: (event, world) => {
       if (state === 'disturbed') return undefined;
       if (event.type === 'quiet') state = 'disturbed';
@@ -120,9 +123,9 @@ function pauseRestartsNothing(settings: ClusterSettings): Law {
       }
       if (state !== 'paused') return undefined;
       if (event.type === 'service' && !isInstanceOf(movable, event.instance))
-        return `${event.instance} on ${world.nameOf(event.machine)} is ${event.after} after a pause within the grace period`;
+        return `${event.instance} on ${world.nameOf(event.machine)} is ${event.after} after an interruption within the grace period`;
       return event.type === 'power' && !event.isOn
-        ? `${world.nameOf(event.machine)} is switched off after a pause within the grace period: ${event.why}`
+        ? `${world.nameOf(event.machine)} is switched off after an interruption within the grace period: ${event.why}`
         : undefined;
     },
   };
