@@ -7,7 +7,7 @@ import { defaultGraceMs } from '@systole/cib';
 import { between, pick, share } from '../determinism/random-choices.ts';
 import type { Fault } from './fault.ts';
 import { type FaultPlan, type PlanEntry, withPrelude } from './fault-plan.ts';
-import { type ClusterSettings, outsideMachines, startupMs } from './settings.ts';
+import { type ClusterSettings, hasOutsideMachines, outsideMachines, startupMs } from './settings.ts';
 
 const graceShare = 0.15;
 const defaultShare = 0.5;
@@ -33,7 +33,7 @@ function interruptionFor(
   pauseMs: number,
 ): Fault & { forMs: number } {
   const node = between(1, settings.nodes, seed, 'gracePaused', index);
-  if (settings.corosync === true || share(seed, 'graceOutage', index) < 0.5)
+  if (settings.corosync === true || hasOutsideMachines(settings) || share(seed, 'graceOutage', index) < 0.5)
     return { kind: 'pause', node, forMs: pauseMs };
   const forMs = outageMaxMs(settings.graceMs ?? 0) - between(1, 500, seed, 'graceOutageMs', index);
   return { kind: 'interfaceDown', node, forMs, resolveMs: between(0, resolveMaxMs, seed, 'graceResolveMs', index) };
