@@ -45,8 +45,8 @@ export class RecordStore {
   readonly #waiting = new Map<string, string>();
   /** What is on disk, by name. */
   readonly #stored = new Map<string, Stored>();
-  /** The records that have a reserve, and whether it sufficed when it was last filled. */
-  readonly #reserves = new Map<string, { readonly reserve: Reserve; isSufficient: boolean }>();
+  /** The records that have a reserve, whether it sufficed when it was last filled, and whether a save has postponed that. */
+  readonly #reserves = new Map<string, { readonly reserve: Reserve; isSufficient: boolean; isPostponed: boolean }>();
   readonly #writing = new Set<string>();
   /** The previous run's temporary files. Later ones belong to others who write to the directory. */
   readonly #leftovers: readonly string[];
@@ -99,20 +99,30 @@ export class RecordStore {
 
   /**
    * Sets space aside for a record, or more if it has grown. Returns whether it can now be saved on a full disk. During a
-   * save, which may take long, the previous answer is returned.
+   * save, which may take long, the previous answer is returned, and the space is set aside afterwards.
    */
   async reserve(name: string): Promise<boolean> {
     const kept = this.#reserves.getOrInsertComputed(name, () => ({
       reserve: new Reserve(this.#directory, name),
       isSufficient: false,
+      isPostponed: false,
     }));
-    if (this.#writing.has(name) || this.#waiting.has(name)) return kept.isSufficient;
-    const turn = (this.#last.get(name) ?? Promise.resolve())
-      .catch(() => undefined)
-      .then(async () => {
-        const { bytes } = await this.#storedAs(name);
-        kept.isSufficient = await kept.reserve.fill(bytes, filesOfRecord(join(this.#directory, name)));
-      });
+    // The caller of a failed save has its error.
+    const previous = (this.#last.get(name) ?? Promise.resolve()).catch(() => undefined);
+    if (this.#writing.has(name) || this.#waiting.has(name)) {
+      const retry = (): Promise<boolean> => {
+        kept.isPostponed = false;
+        return this.reserve(name);
+      };
+      // If the disk fails now, the next request reports it.
+      if (!kept.isPostponed) previous.then(retry).catch(() => undefined);
+      kept.isPostponed = true;
+      return kept.isSufficient;
+    }
+    const turn = previous.then(async () => {
+      const { bytes } = await this.#storedAs(name);
+      kept.isSufficient = await kept.reserve.fill(bytes, filesOfRecord(join(this.#directory, name)));
+    });
     this.#last.set(name, turn);
     await turn;
     return kept.isSufficient;

@@ -36,6 +36,18 @@ test('the reserve grows with the record, and keeps no outgrown spares', async ()
   expect(sizes.map((size) => size > 400_000)).toEqual([true, true, true, true, true]);
 });
 
+test('space that is requested during saves is set aside after them, without another request', async () => {
+  const store = await open();
+  const first = store.save('cib', 'first');
+  expect(await store.reserve('cib')).toBe(false);
+  await Promise.all([first, store.save('cib', 'second')]);
+
+  await expect
+    .poll(async () => (await readdir(directory)).filter((name) => name.startsWith('reserve-')), { timeout: 20_000 })
+    .toHaveLength(5);
+  await store.idle();
+});
+
 describe('on a full disk', skipIf(needs('root', 'mount').unmet), () => {
   beforeEach(() => void execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=2m', 'tmpfs', directory]));
   afterEach(() => void execFileSync('umount', [directory]));
