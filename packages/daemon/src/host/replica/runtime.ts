@@ -18,6 +18,7 @@ import {
   rmSync,
   statSync,
 } from 'node:fs';
+import { findPackageJSON } from 'node:module';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import process from 'node:process';
 import { ignoringCodes } from '@systole/kernel';
@@ -39,19 +40,30 @@ const unusedMs = 10 * 60_000;
 export function provideRuntime(runtimes: string, packages: string): Runtime {
   const root = dirname(packages);
   const below = (places: readonly string[]): Sources =>
-    new Map(places.map((place) => [place, join(root, place)] as const).filter(([, path]) => existsSync(path)));
-  const isBuilt = existsSync(join(packages, 'daemon/src/replica.js'));
+    new Map(places.map((place) => [place, join(root, place)] as const));
+  const builtProgram = join(packages, 'daemon/src/replica.js');
+  const isBuilt = existsSync(builtProgram);
   const mounted = below(isBuilt ? [] : ['packages', 'node_modules']);
   const copied = new Map([
     ...nodeFiles(),
     ...['init', 'node'].map((name) => [name, join(packages, 'daemon/container', name)] as const),
-    ...below(isBuilt ? ['package.json', 'packages', 'node_modules/koffi', 'node_modules/@koromix'] : []),
+    ...(isBuilt ? [...below(['package.json', 'packages']), ...nativeModulesOf(builtProgram)] : []),
   ]);
   const directory = join(runtimes, nameFor(copied));
   mkdirSync(runtimes, { recursive: true, mode: 0o700 });
   removeUnused(runtimes, basename(directory));
   if (!existsSync(directory)) assemble(directory, copied, mounted);
   return { directory, mounted };
+}
+
+/** The build does not contain koffi. It is beside the programs in a package, and further up after an installation with npm. */
+function nativeModulesOf(program: string): Sources {
+  const koffi = findPackageJSON('koffi', program) ?? '';
+  const binary = `@koromix/koffi-linux-${process.arch}`;
+  return new Map([
+    ['node_modules/koffi', dirname(koffi)],
+    [`node_modules/${binary}`, dirname(findPackageJSON(binary, koffi) ?? '')],
+  ]);
 }
 
 function nodeFiles(): Sources {

@@ -1,7 +1,7 @@
 /** What a host provides to a replica's container, and how it connects to the executor inside. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, utimesSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -48,6 +48,25 @@ test("the runtime is created once, runs Node.js regardless of the image's enviro
   expect(readdirSync(runtimes)).toEqual([basename(directory)]);
   const env = { NODE_OPTIONS: '--require=/of/the/image.js' };
   expect(execFileSync(join(directory, 'node'), ['-p', '6 * 7'], { env, encoding: 'utf8' })).toBe('42\n');
+});
+
+test('the runtime of built programs contains koffi, also if npm has installed it outside the build', () => {
+  const [root, runtimes] = [scratch(), scratch()];
+  const checkout = join(import.meta.dirname, '..', '..', '..', '..', '..');
+  const packages = join(root, 'dist', 'packages');
+  symlinkSync(join(checkout, 'node_modules'), join(root, 'node_modules'));
+  cpSync(join(checkout, 'packages/daemon/container'), join(packages, 'daemon/container'), { recursive: true });
+  mkdirSync(join(packages, 'daemon/src'));
+  writeFileSync(join(root, 'dist', 'package.json'), '{ "type": "module" }');
+  writeFileSync(
+    join(packages, 'daemon/src/replica.js'),
+    "import koffi from 'koffi'; console.log(koffi.sizeof('int'));",
+  );
+
+  const { directory } = provideRuntime(runtimes, packages);
+
+  const program = join(directory, 'packages/daemon/src/replica.js');
+  expect(execFileSync(join(directory, 'node'), [program], { encoding: 'utf8' })).toBe('4\n');
 });
 
 test('a replica is reached through its own socket, never through a symlink to another', async () => {
