@@ -2,6 +2,7 @@
 import { constants, type StatsFs } from 'node:fs';
 import { open, readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { performance } from 'node:perf_hooks';
 import process from 'node:process';
 import type { Period } from '@systole/api';
 import type { DiskHealth } from '@systole/crm';
@@ -41,14 +42,20 @@ export function describeLowSpace(
   return `the disk under ${directory} is nearly full`;
 }
 
-/** Overwrites one block in place. Returns how long the write and its flush took. */
+/**
+ * A clock in milliseconds that advances only while the event loop waits. A finished write is not noticed while the loop is busy, so that
+ * time says nothing about the disk.
+ */
+const idleMs = (): number => performance.eventLoopUtilization().idle;
+
+/** Overwrites one block in place. Returns how long the event loop waited for the write and its flush. */
 async function timeWrite(directory: string): Promise<number> {
-  const begin = systemClock.now();
+  const begin = idleMs();
   const file = await open(join(directory, 'disk-probe'), constants.O_WRONLY | constants.O_CREAT, 0o600);
   try {
     await file.write(`${systemClock.wall()}\n`, 0);
     await file.datasync();
-    return systemClock.now() - begin;
+    return idleMs() - begin;
   } finally {
     await file.close();
   }
@@ -89,7 +96,7 @@ const stallMs = 8000;
 export class DiskWatch {
   readonly #parts: DiskWatchParts;
   readonly #verdict: DiskVerdict;
-  #probingSince: number | undefined;
+  #probingSince: { readonly now: number; readonly idleMs: number } | undefined;
   #lastFlushMs = 0;
   #lowSpace: string | undefined;
   #lastStall: Period | undefined;
@@ -116,21 +123,26 @@ export class DiskWatch {
 
   /** How long the last test write took, or the current one has taken so far if that is longer. */
   get flushMs(): number {
-    return Math.max(this.#lastFlushMs, systemClock.now() - (this.#probingSince ?? Infinity));
+    return Math.max(this.#lastFlushMs, idleMs() - (this.#probingSince?.idleMs ?? Infinity));
   }
 
   /** Starts a probe, unless the previous one is still running. Resolves once `health` is up to date. */
   async check(): Promise<void> {
     const { directory, saveProblem, reserve, probe = probeDisk } = this.#parts;
+    // A hung disk must be reported even if the event loop is never idle.
     if (this.#probingSince !== undefined)
-      return this.#verdict.take({ type: 'waiting', forMs: systemClock.now() - this.#probingSince });
-    this.#probingSince = systemClock.now();
+      return this.#verdict.take({ type: 'waiting', forMs: systemClock.now() - this.#probingSince.now });
+    const since = { now: systemClock.now(), idleMs: idleMs() };
+    this.#probingSince = since;
     const result = await probe(directory, reserve);
     this.#lowSpace = result.type === 'written' ? result.lowSpace : undefined;
     this.#probingSince = undefined;
     if (result.type === 'written') this.#lastFlushMs = result.tookMs;
     if (result.type === 'written' && result.tookMs >= stallMs)
-      this.#lastStall = { from: Math.round(systemClock.wall() - result.tookMs), to: systemClock.wall() };
+      this.#lastStall = {
+        from: Math.round(systemClock.wall() - (systemClock.now() - since.now)),
+        to: systemClock.wall(),
+      };
     const error = result.type === 'written' ? saveProblem() : undefined;
     if (error === undefined) this.#verdict.take(result);
     else this.#verdict.take(/^(ENOSPC|EDQUOT)/u.test(error) ? { type: 'full' } : { type: 'failed', error });

@@ -22,6 +22,19 @@ test('a probe writes to the disk, and reports the error if it cannot', async () 
   expect(await probeDisk(directory, reserve)).toEqual({ type: 'failed', error: 'ENOENT: no such file or directory' });
 });
 
+test('the time for which the event loop is busy does not count as the duration of a flush', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'probe-'));
+  try {
+    const [begin, busyMs] = [performance.now(), 100];
+    const probing = probeDisk(directory, reserve);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, busyMs);
+    const probe = await probing;
+    expect(probe.type === 'written' ? probe.tookMs : Infinity).toBeLessThanOrEqual(performance.now() - begin - busyMs);
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+});
+
 test('a disk is nearly full if little space is left, both in bytes and as a share, or almost no inode', () => {
   const low = (freeMb: number, sizeMb: number, ffree = 50_000, files = 100_000): string | undefined =>
     describeLowSpace('/state', { bsize: 1024, bavail: freeMb * 1024, blocks: sizeMb * 1024, files, ffree });
