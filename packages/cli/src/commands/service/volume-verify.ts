@@ -11,6 +11,7 @@ import {
   type Volume,
 } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
+import type { ClusterState } from '@systole/pe';
 import { refused } from '@systole/procedures/run';
 import { stateOf } from '@systole/procedures/services';
 import { needVolume, serviceNamed } from '@systole/services/parts';
@@ -29,22 +30,18 @@ const startTimeoutMs = 90_000;
 const repairTimeoutMs = 120_000;
 const reportedStepPercent = 10;
 
-async function readCopies(context: Context, volume: Volume): Promise<readonly CopyState[]> {
-  return copyStates((await context.client.cib()).configuration, volume, await context.client.status());
+/** Each poll reads and evaluates the CIB once. */
+const readState = async (context: Context): Promise<ClusterState> => stateOf(await context.client.cib(), present());
+
+async function readCopies(context: Context, { cib }: ClusterState, volume: Volume): Promise<readonly CopyState[]> {
+  return copyStates(cib.configuration, volume, await context.client.status());
 }
 
-async function readAttribute(context: Context, node: string, name: string): Promise<string | undefined> {
-  return stateOf(await context.client.cib(), present())
-    .nodeByName.get(node)
-    ?.attributes.get(name);
-}
+const attributeOf = ({ nodeByName }: ClusterState, node: string, name: string): string | undefined =>
+  nodeByName.get(node)?.attributes.get(name);
 
-const readProgress = async (
-  context: Context,
-  volume: Volume,
-  node: string,
-): Promise<VerificationProgress | undefined> =>
-  parseVerificationProgress(await readAttribute(context, node, verifyAttribute(volume.primitive)));
+const verificationOf = (cluster: ClusterState, volume: Volume, node: string): VerificationProgress | undefined =>
+  parseVerificationProgress(attributeOf(cluster, node, verifyAttribute(volume.primitive)));
 
 /** Waits until both nodes have kept their versions of the differing blocks, and describes those. */
 async function awaitKeptBlocks(
@@ -57,23 +54,22 @@ async function awaitKeptBlocks(
   const nodes = volume.copies.map(({ node }) => node);
   const differ = `the copies of ${name} differ in ${bytes / 1024} KiB`;
   for (const deadline = performance.now() + repairTimeoutMs; ; await sleep(pollMs)) {
-    const reports = await Promise.all(
-      nodes.map(async (node) => {
-        const kept = parseKeptBlocks(await readAttribute(context, node, keptBlocksAttribute(volume.primitive)));
-        if (kept?.bytes !== bytes) return { node, files: undefined };
-        if ('files' in kept) return { node, files: kept.files };
-        throw refused(
-          `${differ}, but ${node} cannot keep its version: ${kept.problem}. Nothing is repaired until it has; see: systole status`,
-        );
-      }),
-    );
+    const cluster = await readState(context);
+    const reports = nodes.map((node) => {
+      const kept = parseKeptBlocks(attributeOf(cluster, node, keptBlocksAttribute(volume.primitive)));
+      if (kept?.bytes !== bytes) return { node, files: undefined };
+      if ('files' in kept) return { node, files: kept.files };
+      throw refused(
+        `${differ}, but ${node} cannot keep its version: ${kept.problem}. Nothing is repaired until it has; see: systole status`,
+      );
+    });
     const where = `Both nodes have kept their versions in ${keptBlocksDirectory(volume.name)}.`;
     const missing = reports.find(({ files }) => files === undefined);
     if (missing === undefined)
       return `${describeDifferences(bytes, reports.find(({ files }) => files !== '')?.files ?? '')}. ${where}`;
     // A repair begins only after both have, and then withdraws the reports.
-    const { state } = (await readProgress(context, volume, primary)) ?? {};
-    const isRecorded = (await readCopies(context, volume)).some(({ isSole }) => isSole);
+    const { state } = verificationOf(cluster, volume, primary) ?? {};
+    const isRecorded = (await readCopies(context, cluster, volume)).some(({ isSole }) => isSole);
     if (state === 'finished' || (state === 'repairing' && isRecorded)) return `${bytes / 1024} KiB. ${where}`;
     if (performance.now() > deadline)
       throw new SystoleError(
@@ -91,7 +87,8 @@ async function awaitComparison(context: Context, name: string, volume: Volume, n
   const startDeadline = performance.now() + startTimeoutMs;
   let [isRepairing, connectedAt] = [false, Infinity];
   for (let reportedPercent = 0; ; await sleep(pollMs)) {
-    const progress = await readProgress(context, volume, node);
+    const cluster = await readState(context);
+    const progress = verificationOf(cluster, volume, node);
     if (progress?.state === 'finished') return progress.repairedBytes;
     if (progress === undefined || progress.state === 'failed')
       throw refused(
@@ -118,7 +115,8 @@ async function awaitComparison(context: Context, name: string, volume: Volume, n
         `the comparison has not started. Check that ${node} has been upgraded, and that ${name} is in sync and not in maintenance: systole status`,
       );
     }
-    if (isRepairing && (await readCopies(context, volume)).every(isReplicating)) connectedAt = performance.now();
+    if (isRepairing && (await readCopies(context, cluster, volume)).every(isReplicating))
+      connectedAt = performance.now();
     if (isRepairing && performance.now() > connectedAt + repairTimeoutMs)
       throw new SystoleError(
         'timedOut',
@@ -132,8 +130,9 @@ export async function verify(context: Context, args: readonly string[]): Promise
   const [{ source }, [name, other]] = [values, positionals];
   if (name === undefined || other !== undefined)
     throw new UsageError('service verify: specify one service', '  For example: systole service verify wiki');
-  const volume = needVolume(serviceNamed((await context.client.cib()).configuration, name));
-  const copies = await readCopies(context, volume);
+  const cluster = await readState(context);
+  const volume = needVolume(serviceNamed(cluster.cib.configuration, name));
+  const copies = await readCopies(context, cluster, volume);
   const obstacle = verificationObstacle(copies);
   if (obstacle !== undefined) throw refused(`cannot compare the copies of ${name}: ${obstacle}; see: systole status`);
   const [{ node: primary }, { node: standby }] = pairOf(name, copies, copies.find((one) => one.isPrimary)?.node ?? '');
@@ -148,7 +147,7 @@ export async function verify(context: Context, args: readonly string[]): Promise
       facts,
       `The command would compare ${what}${source === undefined ? '' : `, and repair the one on ${standby} if they differ`}.`,
     );
-  const { state } = (await readProgress(context, volume, primary)) ?? {};
+  const { state } = verificationOf(cluster, volume, primary) ?? {};
   if (state === 'running' && source !== undefined)
     throw refused(
       `a comparison is running. Follow it with ${sh`systole service verify ${name}`}, and then repeat this command`,
