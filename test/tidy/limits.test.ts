@@ -6,7 +6,9 @@ import { ticketAttributesMax, ticketsMax, ticketValueMax } from '@systole/admiss
 import { revocationsMax } from '@systole/api';
 import { connectedNodesMax, INFINITY } from '@systole/cib';
 import { outputLimitBytes } from '@systole/lrm';
+import { fileBytesMax, filesMax } from '@systole/machine/survey/file-facts';
 import { messageBytesCeiling } from '@systole/messaging';
+import { partCharactersMax } from '@systole/node';
 import { historyLengthMax } from '@systole/stonith';
 import { expect, test } from 'vitest';
 import { waitingMax } from '../../packages/alerts/src/recipient-queue.ts';
@@ -57,6 +59,9 @@ const limits: Readonly<Record<string, unknown>> = {
   'Sites and arbiters that vote on tickets': siteVotersMax,
   Tickets: ticketsMax,
   [`Attributes per ticket, of up to ${inUnit(ticketValueMax)} each`]: ticketAttributesMax,
+  'Compared files and directories per service (`standby-files`)': filesMax,
+  'Size of a compared file': inUnit(fileBytesMax),
+  'Compressed list of the compared files of a node, in characters (about 30 for each file)': partCharactersMax,
   'Queued events per alert recipient': waitingMax,
   'Pending requests per daemon': requestsMax,
   'Recorded console sign-outs': revocationsMax,

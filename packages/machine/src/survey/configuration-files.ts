@@ -1,7 +1,7 @@
 /** Finds the configuration files of a program that is about to become a service, and digests them for comparison between nodes. */
 import { createHash, subtle } from 'node:crypto';
 import type { FileFacts, Installation } from '@systole/api';
-import { FileScan } from './file-facts.ts';
+import { FileScan, filesMax } from './file-facts.ts';
 
 /** Enough to notice a difference, and short enough to send one for each file. */
 const fileDigestLength = 12;
@@ -31,6 +31,7 @@ export async function digestConfiguration(
     // What a standby check could not read, such as a very large directory, is not proposed for one.
     const facts = await new FileScan({ key, volumes: [], previous: new Map() }).read([path]).catch(() => []);
     if ((facts[0]?.type ?? 'missing') === 'missing') continue;
+    if (Object.keys(configurationFiles).length + facts.length > filesMax) continue;
     configuration[path] = digestOf(facts);
     for (const one of facts) configurationFiles[one.path] = digestOf([one]).slice(0, fileDigestLength);
   }

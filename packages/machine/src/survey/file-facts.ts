@@ -11,7 +11,7 @@ import { ignoreCodes } from '@systole/kernel';
 import { type AccountDatabase, localAccounts } from '@systole/linux/system/accounts';
 import { isCertificate, isInEtc, isPerNode, referencesIn } from './file-references.ts';
 
-/** For all resources of a node together. The results are sent to another node in one message. */
+/** For each resource. Enough for a large configuration, and too few for data that was listed by mistake. */
 export const filesMax = 2000;
 /** Enough for configuration files and certificates, and too little for data that was listed by mistake. */
 export const fileBytesMax = 4 * 1024 * 1024;
@@ -37,7 +37,7 @@ export interface FileScanOptions {
   readonly nodeNames?: readonly string[];
 }
 
-/** One round of checks. */
+/** One round of checks, which reads one resource at a time. */
 export class FileScan {
   readonly digests: DigestCache = new Map();
   readonly #options: FileScanOptions;
@@ -48,11 +48,16 @@ export class FileScan {
     this.#options = options;
   }
 
-  /** Follows symbolic links. @throws if a file cannot be read, or a limit is exceeded. */
-  async read(
+  /** Reads the files of one resource, and follows symbolic links. @throws if a file cannot be read, or a limit is exceeded. */
+  read(paths: readonly string[], excluded: readonly string[] = []): Promise<readonly FileFacts[]> {
+    this.#count = 0;
+    return this.#describeAll(paths, excluded, []);
+  }
+
+  async #describeAll(
     paths: readonly string[],
-    excluded: readonly string[] = [],
-    ancestors: readonly string[] = [],
+    excluded: readonly string[],
+    ancestors: readonly string[],
   ): Promise<readonly FileFacts[]> {
     const facts: FileFacts[] = [];
     for (const path of paths)
@@ -111,7 +116,7 @@ export class FileScan {
     for await (const { name } of await opendir(path)) if (children.push(join(path, name)) > filesMax) break;
     return [
       { ...common, type: 'directory' },
-      ...(await this.read(children.toSorted(), excluded, [...ancestors, real])),
+      ...(await this.#describeAll(children.toSorted(), excluded, [...ancestors, real])),
     ];
   }
 

@@ -23,6 +23,7 @@ import { defined, type Instant } from '@systole/kernel';
 import { runFile } from '@systole/machine/system/run-file';
 import type { TaskRunner } from '@systole/machine/task-runner';
 import { type ClusterNode, isActiveOnlyElsewhere, partCharactersMax, type ClusterQuery } from '@systole/node';
+import { withoutLongestFileList } from '@systole/status/standby/shorten-report';
 import type { AddressProber } from '../announcer/address-prober.ts';
 import { listInputs, readInputText } from '../policy/policy-inputs.ts';
 import type { EventLog } from '../storage/event-log.ts';
@@ -104,7 +105,7 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
     case 'probes':
       return await pack(await probeTests(parts).catch((error: unknown) => ({ problem: (error as Error).message })));
     case 'standby':
-      return await pack(defined({ standby: await parts.standbyChecks.reply() }));
+      return await packStandby(await parts.standbyChecks.reply());
     case 'service':
       return await Promise.all([parts.surveyor.reply(question.request), surveyStorage(parts, question.request)]).then(
         ([service, storage]) => pack({ service: { ...service, ...storage } }),
@@ -163,6 +164,12 @@ async function packEvents(since: number, topic: HistoryTopic | undefined, parts:
     })),
   };
   return await packNewest(rows, (events) => ({ events, ...defined({ availability }) }));
+}
+
+async function packStandby(standby: GatheredPart['standby']): Promise<string> {
+  const body = await pack(defined({ standby }));
+  const shorter = standby && body.length > partCharactersMax ? withoutLongestFileList(standby) : undefined;
+  return shorter === undefined ? body : await packStandby(shorter);
 }
 
 /** Packs as many of the newest rows as fit. */

@@ -7,6 +7,7 @@ import type { StandbyReport } from '@systole/api';
 import { launchByFork } from '@systole/linux/processes/launch';
 import { fileBytesMax, filesMax } from '@systole/machine/survey/file-facts';
 import { compareReports, deploymentMs } from '@systole/status/standby/compare-reports';
+import { withoutLongestFileList } from '@systole/status/standby/shorten-report';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { cluster, present, web } from '../../../../status/test/resilience-support.ts';
 import { LocalStandbyChecks } from '../../../src/host/readiness/local-standby-checks.ts';
@@ -89,6 +90,18 @@ describe('standby-files', () => {
     rmSync(at('conf/main'));
     for (let index = 0; index < filesMax; index++) symlinkSync('nowhere', at(`conf/${index}`));
     expect((await files('n1')).results[0]?.failure?.text).toContain(`exceeds the limit of ${filesMax} files`);
+  });
+
+  test('the limit applies to each resource, and a report that is too long loses only the longest list', async () => {
+    mkdirSync(at('other'));
+    for (let index = 0; index < filesMax * 0.6; index++)
+      for (const name of ['conf', 'other']) writeFileSync(at(`${name}/${index}`), '');
+    const other = `primitive other ocf:systole:dummy meta standby-files=${at('other')}`;
+    const report = await check('n1', `standby-files=${at('conf')}`, [other]);
+    const failures = (one?: StandbyReport): unknown =>
+      Object.fromEntries(one?.results.map(({ resource, failure }) => [resource, failure?.kind]) ?? []);
+    expect(failures(report)).toStrictEqual({ web: undefined, other: undefined });
+    expect(failures(withoutLongestFileList(report))).toStrictEqual({ web: 'unreadable', other: undefined });
   });
 
   test('only the existence of the mount point of a cluster file system is checked', async () => {
