@@ -264,6 +264,13 @@ describe('a reboot', () => {
     expect([changed.boot().wait(20).procedure?.failure, changed.isStandby]).toEqual(['differs', false]);
   });
 
+  test('is stopped by files that cannot be compared only if they could be before the update', () => {
+    const [before, after] = [new Rollout(), new Rollout().update()];
+    before.more = after.more = { standbyProblems: [{ ...drift, kind: 'unreadable', text: 'too many' }] };
+    expect(before.update().boot().wait(20).procedure).toBeUndefined();
+    expect(after.boot().wait(20).procedure?.failure).toBe('too many');
+  });
+
   test.for<readonly [string, StandbyProblem]>([
     ['a file that nobody has listed', { ...drift, isUnlisted: true }],
     ['a check that fails beside a running instance', { ...failedCheck, kind: 'restart' }],

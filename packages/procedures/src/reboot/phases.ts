@@ -33,6 +33,8 @@ type RebootData = {
   readonly redundancy: string;
   /** The resources whose `standby-files` already differed on this node before the update. */
   readonly drifted?: string;
+  /** Those whose files could not be compared then. */
+  readonly uncompared?: string;
   readonly isForced?: 'true';
   readonly hasUpdate?: 'false';
   readonly restart?: Restart;

@@ -166,8 +166,11 @@ function afterDrain(reboot: Reboot): Cib | undefined {
   if (own?.isStandby !== true) return endStandby(cib, { ...procedure, failure: `${node} was taken out of standby` });
   if (!isAllUp || own.running.some(({ isFenceDevice }) => !isFenceDevice)) return undefined;
   if (phase === 'draining') {
-    const drifted = machine.problems?.filter(({ kind }) => kind === 'files').map(({ resource }) => resource);
-    return drifted && enter(reboot, 'updating', { drifted: drifted.join(' ') });
+    const { problems } = machine;
+    if (problems === undefined) return undefined;
+    const resourcesWith = (kind: StandbyProblem['kind']): string =>
+      problems.flatMap((problem) => (problem.kind === kind ? [problem.resource] : [])).join(' ');
+    return enter(reboot, 'updating', { drifted: resourcesWith('files'), uncompared: resourcesWith('unreadable') });
   }
   // Another node may have failed during the update.
   if (firstOf(obstaclesTo(node, reboot), 'busy', 'quorum') !== undefined) return undefined;
@@ -176,11 +179,12 @@ function afterDrain(reboot: Reboot): Cib | undefined {
 
 function afterChecks({ cib, present: { now }, procedure, machine: { problems } }: Reboot): Cib | undefined {
   if (problems === undefined) return undefined;
-  const { isForced, since, drifted = '' } = dataOf(procedure);
-  // Files that match those of another node were accepted earlier in the rollout.
-  const problem = problems.find(
-    ({ kind, resource, isShared }) => kind !== 'files' || (isShared !== true && !drifted.split(' ').includes(resource)),
-  );
+  const { isForced, since, drifted = '', uncompared = '' } = dataOf(procedure);
+  const problem = problems.find(({ kind, resource, isShared }) => {
+    if (kind === 'unreadable') return !uncompared.split(' ').includes(resource);
+    // Files that match those of another node were accepted earlier in the rollout.
+    return kind !== 'files' || (isShared !== true && !drifted.split(' ').includes(resource));
+  });
   if (problem === undefined || isForced !== undefined) return endStandby(cib, inPhase(procedure, 'syncing', now));
   if (since === undefined) return withProcedure(cib, withData(procedure, { since: String(now) }));
   return now - Number(since) < checkGraceMs ? undefined : failProcedure(cib, procedure, problem.text);
