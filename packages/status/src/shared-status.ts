@@ -1,10 +1,9 @@
 /**
  * One cached status for all clients: shells, the console, monitoring and the Pacemaker-compatible programs. The CIB is
- * evaluated again only when it has changed or when time may have changed its meaning; the cheap remainder is built per
- * request.
+ * evaluated again only when it has changed or when time may have changed its meaning. The remainder is built once for all
+ * requests that are waiting.
  *
- * Responses are never older than the request. While a large CIB changes constantly, requests wait instead, which limits
- * status evaluation to a tenth of the daemon's time.
+ * Responses are never older than the request. Requests wait instead if they have used up their share of the daemon's time.
  */
 import type { StatusReport } from '@systole/api';
 import { type Cib, dataNodesOf, leftRunning } from '@systole/cib';
@@ -28,13 +27,12 @@ import { servicesWithData } from './resilience/local-data.ts';
 import { settingsProblems } from './settings-problems.ts';
 import { type CibReading, readCib, statusReport } from './status-report.ts';
 import type { StatusSources } from './status-sources.ts';
+import { TimeBudget } from './time-budget.ts';
 
 /** Failures expire and date rules take effect without a CIB change. This is how late the status may show that. */
 const rereadMs = 1000;
 /** Re-evaluating an unchanged CIB may use at most 1/20 of the time. */
 const rereadShare = 20;
-/** Evaluating a changed CIB on request may use at most 1/10 of the time. */
-const requestShare = 10;
 
 interface CachedReading {
   readonly cib: Cib;
@@ -42,8 +40,6 @@ interface CachedReading {
   readonly dc: string | undefined;
   readonly reading: CibReading;
   readonly until: number;
-  /** Until this time, the CIB is not evaluated again for clients that can wait. */
-  readonly throttledUntil: number;
 }
 
 export class SharedStatus {
@@ -54,10 +50,15 @@ export class SharedStatus {
   #cached: CachedReading | undefined;
   /** Cached evaluations of single resources, all from the same CIB. */
   #places: { readonly cib?: Cib; readonly byName: Map<string, CachedReading> } = { byName: new Map() };
-  #rest: Promise<void> | undefined;
+  readonly #budget: TimeBudget;
+  #nextReport: Promise<StatusReport> | undefined;
 
   constructor(sources: StatusSources, events: EventSource) {
     this.#sources = sources;
+    this.#budget = new TimeBudget(
+      () => sources.now(),
+      () => !sources.node.isClusterIdle,
+    );
     this.resilience = new ResilienceMonitor({ sources, report: () => this.current() });
     this.#changeTimes = new ChangeTimes(events);
     sources.node.incidentOf = (resource) =>
@@ -65,25 +66,17 @@ export class SharedStatus {
     sources.node.resourceNames = () => configuredNames(sources.node.cib.configuration);
   }
 
-  /**
-   * Resolves when a status may be computed. All waiting clients share one evaluation. With 1000 resources on 32 nodes,
-   * the wait is at most a second.
-   */
-  async ready(): Promise<void> {
-    const waitMs = (this.#cached?.throttledUntil ?? 0) - this.#sources.now();
-    if (waitMs <= 0 || this.#isFresh(this.#cached)) return;
-    this.#rest ??= new Promise((resolve) => {
-      setTimeout(() => {
-        this.#rest = undefined;
-        resolve();
-      }, waitMs);
-    });
-    await this.#rest;
+  /** Resolves when a status may be computed. With 1000 resources on 32 nodes, the wait is about a second. */
+  ready(): Promise<void> {
+    return this.#budget.nextRound();
   }
 
-  async current(): Promise<StatusReport> {
-    await this.ready();
-    return this.report();
+  /** All waiting callers receive the same object. */
+  current(): Promise<StatusReport> {
+    return (this.#nextReport ??= this.ready().then(() => {
+      this.#nextReport = undefined;
+      return this.report();
+    }));
   }
 
   /** Computes the status immediately, regardless of cost. For agents, on which a failover may be waiting. */
@@ -177,7 +170,7 @@ export class SharedStatus {
     const reading = readCib(withoutEmptyProbes(part), { isQuorate, dc, at: wall(), timeZone });
     const cost = now() - begin;
     const until = begin + Math.max(rereadMs, rereadShare * cost);
-    return { cib, isQuorate, dc, reading, until, throttledUntil: begin + requestShare * cost };
+    return { cib, isQuorate, dc, reading, until };
   }
 
   #leftRunning(): ReadonlyMap<string, readonly string[]> {

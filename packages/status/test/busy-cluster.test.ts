@@ -1,4 +1,5 @@
 /** The cost and freshness of the status under frequent changes and requests. */
+import { setImmediate } from 'node:timers/promises';
 import type { StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { instant } from '@systole/kernel';
@@ -37,6 +38,7 @@ const isThere = ({ resources }: Pick<StatusReport, 'resources'>, id: string): bo
 test('concurrent requests wait and share one status, which is never older than the request', async () => {
   const { state, status } = busy();
   expect(isThere(await status.current(), 'service-0')).toBe(true);
+  await setImmediate();
   state.cib = without(state.cib, 'service-0');
   const answers = Array.from({ length: 5 }, () => status.current());
   state.cib = without(state.cib, 'service-1');
@@ -44,9 +46,9 @@ test('concurrent requests wait and share one status, which is never older than t
   void Promise.race(answers).then(() => (isAnswered = true));
   await vi.advanceTimersByTimeAsync(costMs);
   expect(isAnswered).toBe(false);
-  await vi.advanceTimersByTimeAsync(10 * costMs);
+  await vi.advanceTimersToNextTimerAsync();
   const reports = await Promise.all(answers);
-  expect(new Set(reports.map(({ resources }) => resources)).size).toBe(1);
+  expect(new Set(reports).size).toBe(1);
   expect(reports.map((report) => ['service-0', 'service-1', 'service-2'].map((id) => isThere(report, id)))).toEqual(
     reports.map(() => [false, false, true]),
   );

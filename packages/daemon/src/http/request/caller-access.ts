@@ -112,9 +112,14 @@ export class CallerAccess {
     return this.refusal({ type: 'all', right: 'read', what });
   }
 
-  /** Like `status()`, but may wait briefly while a large cluster is changing quickly. */
+  /** Like `status()`, but may wait briefly under load. Concurrent callers who may read everything receive the same object. */
   async currentStatus(): Promise<StatusReport> {
-    await this.#backend.status.ready();
+    if (!this.readsAll) await this.#backend.status.ready();
+    else {
+      const report = await this.#backend.status.current();
+      // The permissions may have changed during the wait.
+      if (this.readsAll) return report;
+    }
     return this.status();
   }
 

@@ -22,7 +22,8 @@ export interface Call<Id extends RouteId> {
   readonly context: AppContext;
 }
 
-export type Outcome<T> = { readonly ok: true; readonly value: T } | Refusal;
+/** `json` is the value, if the handler has already serialized it. */
+export type Outcome<T> = { readonly ok: true; readonly value: T; readonly json?: Buffer<ArrayBuffer> } | Refusal;
 
 export type Handler<Id extends RouteId> = Id extends JsonRouteId
   ? | ((call: Call<Id>) => Outcome<ResponseOf<Id>> | Promise<Outcome<ResponseOf<Id>>>)
@@ -55,7 +56,11 @@ export function addRoute<Id extends RouteId>(
     const outcome = await dispatch(route, handler, context);
     // Hono's server replaces the global `Response`, so `instanceof` is unreliable.
     if ('headers' in outcome) return outcome;
-    return outcome.ok ? context.json(outcome.value as object) : refuse(context, outcome);
+    if (!outcome.ok) return refuse(context, outcome);
+    const { value, json } = outcome;
+    return json === undefined
+      ? context.json(value as object)
+      : context.body(json, 200, { 'content-type': 'application/json' });
   });
 }
 

@@ -1,5 +1,5 @@
 /** Routes for the cluster and this member: status, messaging, quorum, network, keys, takeover and shutdown. */
-import type { Gathered } from '@systole/api';
+import type { Gathered, StatusReport } from '@systole/api';
 import { ok } from '@systole/kernel';
 import { networkReport } from '@systole/status/network-report';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
@@ -14,8 +14,13 @@ const waitMaxMs = 24 * 3_600_000;
 
 export function clusterHandlers(backend: Backend) {
   const { node } = backend;
+  /** Concurrent requests share a report, and therefore its JSON. */
+  const serialized = new WeakMap<StatusReport, Buffer<ArrayBuffer>>();
   return {
-    getStatus: async ({ access }) => ok(await access.currentStatus()),
+    getStatus: async ({ access }) => {
+      const value = await access.currentStatus();
+      return { ok: true, value, json: serialized.getOrInsertComputed(value, () => Buffer.from(JSON.stringify(value))) };
+    },
     getMetrics: async ({ context }) => context.text(await backend.metrics()),
     waitUntilIdle: async ({ query, context }) => {
       const timeout = Math.min(waitMaxMs, Math.max(0, Number(query.timeout ?? 30_000) || 0));
