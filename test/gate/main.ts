@@ -18,7 +18,8 @@ for (const prefix of prefixes.filter((one) => !names.some((name) => name.startsW
   console.error(`No part starts with "${prefix}". Parts: ${names.join(' ')}`);
   process.exit(64);
 }
-const selected = all.filter(({ name }) => prefixes.length === 0 || prefixes.some((prefix) => name.startsWith(prefix)));
+const selects = (word: string, name: string): boolean => (names.includes(word) ? name === word : name.startsWith(word));
+const selected = all.filter(({ name }) => prefixes.length === 0 || prefixes.some((word) => selects(word, name)));
 
 const tree = readTree(root, commit);
 const hashes = new Map(selected.map((part) => [part, hashOf(part, tree)]));
