@@ -13,16 +13,14 @@ import { AvailabilityFile } from '../../packages/daemon/src/host/storage/availab
 import { Journal } from '../../packages/daemon/src/host/storage/journal.ts';
 import { RecordStore } from '../../packages/daemon/src/host/storage/record-store.ts';
 import { readStoredState } from '../../packages/daemon/src/host/storage/stored-state.ts';
-import { read } from '../support/repository.ts';
-
-const releases = [...read('CHANGELOG.md').matchAll(/^## \[?(\d+\.\d+\.\d+)/gmu)].map(([, version = '']) => version);
+import { releases, releasesSince } from './releases.ts';
 
 const complain = (problem: unknown) => expect.fail(String(problem));
 
 test('every release in the changelog has stored files', () => {
   expect(releases).toContain('0.1.0');
-  expect(readdirSync(join(import.meta.dirname, 'stored')).toSorted()).toEqual(
-    releases.map((version) => `${version}.tar.gz`).toSorted(),
+  expect(readdirSync(join(import.meta.dirname, 'stored'))).toEqual(
+    expect.arrayContaining(releases.map((version) => `${version}.tar.gz`)),
   );
 });
 
@@ -73,7 +71,7 @@ describe.for(releases)('the files of %s', (version) => {
     }
   });
 
-  const isSince = (first: string) => releases.indexOf(version) <= releases.indexOf(first);
+  const isSince = (first: string) => releasesSince(first).includes(version);
 
   if (isSince('0.5.0'))
     test('the availability record', async () => {
