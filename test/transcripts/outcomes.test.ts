@@ -53,6 +53,15 @@ test.for(Object.entries(drains))(
   },
 );
 
+test('cluster stop keeps the node in service if its service starts nowhere else', async () => {
+  const cluster = await serving();
+  cluster.failsToStart = (_, node) => node !== 'n1';
+  expect(await cluster.shell('--wait cluster stop')).toMatch(
+    /rolled back, and web recovered\nThe daemon on n1 is still running/,
+  );
+  expect([...cluster.running]).toEqual(['web on n1']);
+});
+
 test('a forced drain is not rolled back', async () => {
   const cluster = await serving();
   cluster.failsToStart = () => true;
@@ -91,8 +100,10 @@ test('a predictable stop of another service requires force', async () => {
   ])
     expect(await cluster.shell(line)).toMatch(/^this would stop .*web.*; nothing was changed/);
   const body = changed(cluster, 'property symmetric-cluster=false');
-  const { error } = await cluster.post(`${routes.replaceConfiguration.path}?wait=60000`, body);
-  expect(error?.message).toContain('override=force');
+  for (const query of ['', '?wait=60000'])
+    expect((await cluster.post(routes.replaceConfiguration.path + query, body)).error?.message).toMatch(
+      /^this would stop .*web.*stops=accept/,
+    );
   expect(await cluster.post<Plan>(consoleRoutes.plan, { lines: ['resource stop db'] })).toMatchObject({ asks: 'name' });
   expect(cluster.actions.filter((action) => action.startsWith('stop'))).toEqual([]);
   expect(await cluster.shell('--wait resource restart db')).toBeUndefined();
@@ -106,6 +117,15 @@ test('cluster stop requires force if a service cannot leave the node', async () 
   await cluster.shell('configure delete only');
   expect(await cluster.shell('--dry-run cluster stop')).toBeUndefined();
   expect(cluster.output.error).not.toContain('--force');
+});
+
+test('the API reports no outcome unless it has waited', async () => {
+  const cluster = await serving();
+  const body = changed(cluster, 'location never web rule -inf: defined #uname');
+  const answer = await cluster.post(`${routes.replaceConfiguration.path}?stops=accept`, body);
+  expect(Object.keys(answer)).toContain('version');
+  expect(Object.keys(answer)).not.toContain('outcome');
+  expect([...cluster.running]).toEqual([]);
 });
 
 test('stopping part of a service stops the rest without force', async () => {

@@ -33,7 +33,7 @@ export interface Transport {
   /** @throws SystoleError `unavailable` if no daemon is listening, `permission` if access to the socket is denied. */
   request(request: TransportRequest): Promise<{ readonly status: number; readonly body: string }>;
   /** Yields the lines of a streaming response until it ends or the caller stops reading. */
-  lines(path: string): AsyncIterable<string>;
+  lines(path: string, signal?: AbortSignal): AsyncIterable<string>;
 }
 
 /** The fields of the request body and the query parameters, in one object. */
@@ -74,11 +74,12 @@ export class Client extends RouteClient {
     return (await this.getCib()).cib;
   }
 
+  /** For the shell, which has predicted the effect on other services before it sends a change. */
   change(
     change: Change,
     { origin, ...options }: ChangeOptions & { readonly origin?: ServiceOrigin | undefined } = {},
   ): Promise<Versioned> {
-    return this.changeConfiguration({ change, origin: origin && JSON.stringify(origin), ...options });
+    return this.changeConfiguration({ change, origin: origin && JSON.stringify(origin), stops: 'accept', ...options });
   }
 
   replace(configuration: Configuration, options: ChangeOptions = {}): Promise<Versioned> {
@@ -100,8 +101,8 @@ export class Client extends RouteClient {
   }
 
   /** Streams events as they occur. */
-  async *eventStream(): AsyncGenerator<EventRow> {
-    for await (const line of this.#transport.lines(routes.streamEvents.path)) {
+  async *eventStream(signal?: AbortSignal): AsyncGenerator<EventRow> {
+    for await (const line of this.#transport.lines(routes.streamEvents.path, signal)) {
       if (line.startsWith('data:')) yield JSON.parse(line.slice('data:'.length)) as EventRow;
     }
   }

@@ -56,7 +56,7 @@ export interface Versioned {
   readonly text: string;
   /** Problems that admission control found in the change but that did not cause it to be rejected. */
   readonly warnings?: readonly Finding[];
-  /** Present with the parameter `wait`. */
+  /** Present with the parameter `wait`. Without it, the change has only been accepted, and may still fail to take effect. */
   readonly outcome?: RequestOutcome;
 }
 
@@ -81,9 +81,17 @@ const fenceTimeoutMs = 4 * 3_600_000;
 /** Members have 8 s to reply, and compressing the replies is slow on a busy machine. */
 const gatherTimeoutMs = 30_000;
 
-const overridable = parameters<{ override?: Override | undefined; wait?: number | undefined }>({
+interface ChangeParameters {
+  readonly override?: Override | undefined;
+  readonly stops?: 'accept' | undefined;
+  readonly wait?: number | undefined;
+}
+
+const overridable = parameters<ChangeParameters>({
   override: '`force` or `import`, to accept a change that validation would refuse, or that stops other services.',
-  wait: 'Milliseconds to wait for the result, like `systole --wait`. A change that stops a service that it does not ask to stop is refused or rolled back, and a request that is not fulfilled is an error.',
+  stops:
+    '`accept`, to accept a change that stops services that it does not ask to stop. Unlike `override`, it does not relax validation.',
+  wait: 'Milliseconds to wait for the result, like `systole --wait`. A change that stops a service that it does not ask to stop is rolled back, and a request that is not fulfilled is an error. Without it, success only means that the change was accepted.',
 });
 
 /** The daemon waits for the change, for a slow recovery, and twice more for a rollback. */
@@ -158,13 +166,11 @@ export const routes = {
     path: '/v1/cib/change',
     summary: 'Apply edits to the configuration',
     permission: 'targets',
-    parameters: parameters<{ override?: Override | undefined; origin?: string | undefined; wait?: number | undefined }>(
-      {
-        ...overridable.descriptions,
-        origin:
-          'For a `service` command, the JSON object `{"type": "service", "verb": VERB, "service": NAME}`. It allows changes to the replicated volume of that service, and grants no permission.',
-      },
-    ),
+    parameters: parameters<ChangeParameters & { origin?: string | undefined }>({
+      ...overridable.descriptions,
+      origin:
+        'For a `service` command, the JSON object `{"type": "service", "verb": VERB, "service": NAME}`. It allows changes to the replicated volume of that service, and grants no permission.',
+    }),
     request: body<ChangeRequest>('change'),
     timeoutMs: changeTimeoutMs,
     response: json<Versioned>(),

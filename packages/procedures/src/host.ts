@@ -14,7 +14,7 @@ export interface Observation {
   readonly cib: Cib;
   readonly status: Pick<
     StatusReport,
-    'node' | 'quorate' | 'nodes' | 'resources' | 'lockspaces' | 'timeZone' | 'selfFencing'
+    'node' | 'quorate' | 'nodes' | 'resources' | 'lockspaces' | 'timeZone' | 'selfFencing' | 'degraded' | 'forcedStops'
   > & {
     readonly quorum: Pick<StatusReport['quorum'], 'state'>;
   };

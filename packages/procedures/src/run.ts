@@ -13,6 +13,7 @@ import {
   withoutInput,
   withProcedure,
 } from '@systole/cib';
+import { killedPrograms } from '@systole/diagnostics/outcome/killed-programs';
 import { invariant, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import type { Progress } from './driven-record.ts';
@@ -72,6 +73,8 @@ export class Run {
   procedure: Procedure | undefined;
   /** The CIB version after the last step. */
   version = '';
+  /** Describes the programs that were killed while their node was drained. The procedure continues, and its command then fails. */
+  killed: readonly string[] = [];
   #isAborting = false;
 
   constructor(options: RunOptions) {
@@ -99,6 +102,12 @@ export class Run {
         ? 'this procedure was cancelled'
         : `this procedure was taken over by ${describeProcedure(procedure)}`,
     );
+  }
+
+  /** Records the kills on a node between two observations. A daemon that has restarted no longer reports them. */
+  recordKills(node: string, before: Observation, now: Observation): void {
+    const killed = killedPrograms(before.status, now.status, (_, where) => where === node);
+    this.killed = [...new Set([...this.killed, ...killed])];
   }
 
   /** A daemon that has just started may not have the newest CIB yet. */

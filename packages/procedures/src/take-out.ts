@@ -199,8 +199,10 @@ export function* moveServices(
   data: Readonly<Record<string, string | undefined>>,
   timeoutMs = run.timeoutMs,
 ): Steps {
+  const before = yield* run.observe();
   yield* run.step(movingStep(node), { beginsStandby: true, data, timeoutMs });
   const seen = yield* run.until(`the resources to move off ${node}`, (one) => factsOf(one).isIdle, timeoutMs);
+  run.recordKills(node, before, seen);
   const left = isOnline(seen, node) ? runningOn(seen, node).filter((row) => !isFenceDevice(row)) : [];
   const lost = yield* verify(run, timeoutMs);
   const names = configuredNames(seen.cib.configuration).all(left.map(({ id }) => id));

@@ -3,6 +3,7 @@
  * not search the event log.
  */
 import { resourceIdOf } from '@systole/cib';
+import { forcedStopOf } from '@systole/diagnostics/outcome/killed-programs';
 import { silenceOf } from '@systole/diagnostics/history/logged-outages';
 import type { Departure, FindingFacts } from '@systole/diagnostics/findings/facts';
 import { confirmedManually, declaredDown, defined, isOnlyByWatchdog } from '@systole/kernel';
@@ -115,12 +116,10 @@ export class ChangeTimes {
         this.#recordOutput(row);
         this.#ended(fields, at);
         break;
-      case 'resource.killed': {
-        const stop = { resource: word(fields['resource']), node, at, reason: word(fields['exitReason']) };
-        this.#forcedStops = [...this.#forcedStops, stop].slice(-forcedStopsMax);
+      case 'resource.killed':
+        this.#forcedStops = [...this.#forcedStops, forcedStopOf(row)].slice(-forcedStopsMax);
         this.#ended(fields, at);
         break;
-      }
       case 'operation.done':
         if (fields['operation'] === 'stop') this.#ended(fields, at);
         if (fields['operation'] === 'start') this.#started(resourceIdOf(word(fields['resource'])));

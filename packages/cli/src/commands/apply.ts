@@ -1,8 +1,6 @@
 /** `systole apply` and `systole diff`: make the cluster match a file, or show how it differs. */
 import type { Cib } from '@systole/cib';
 import { describePlan, renderPlan } from '@systole/diagnostics/decision/plan';
-import { deployed, subjectsOf } from '@systole/diagnostics/outcome/wanted-state';
-import { Draft } from '@systole/language/draft/draft';
 import { SystoleError } from '@systole/kernel';
 import { ignoredText } from '@systole/language/draft/agent-state';
 import { keptText } from '@systole/language/draft/protections';
@@ -13,7 +11,7 @@ import { printNewFindings } from '../editing/commit.ts';
 import { host } from '../editing/editing-session.ts';
 import { present } from '../host/time-zone.ts';
 import { admitLocally, overrideOf, printWarnings } from '../shell/admission.ts';
-import { acceptPlan, commit, liveCib } from '../shell/change.ts';
+import { acceptPlan, commit, liveCib, wantedOfFile } from '../shell/change.ts';
 import type { Context } from '../shell/context.ts';
 import { exitStatus } from '../shell/failure.ts';
 import { warnOfRiskyChange } from '../shell/resilience.ts';
@@ -91,13 +89,7 @@ export async function apply(context: Context, [file = '']: readonly string[]): P
     acceptPlan(before);
   }
   if (protections.length > 0) context.remark(keptText(protections));
-  const { configuration } = after;
-  const subjects = subjectsOf(
-    new Draft(configuration),
-    configuration.resources.map(({ id }) => id),
-  );
-  const wanted = context.options.waitMs === undefined ? undefined : deployed(subjects, false);
-  const committed = await commit(context, `apply ${file}`, before, after, wanted);
+  const committed = await commit(context, `apply ${file}`, before, after, wantedOfFile(context, after));
   const summary = facts.changes.map(({ change, kind, id }) => `${change} ${kind} ${id}\n`).join('');
   context.answer(
     { ...facts, ...(committed === undefined ? {} : { version: committed.version }) },

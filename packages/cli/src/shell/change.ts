@@ -23,7 +23,7 @@ import type { Context } from './context.ts';
 import { warnOfRiskyChange } from './resilience.ts';
 import { findOut } from './unknown-outcome.ts';
 import { type Submitted, waitIfAsked } from './wait.ts';
-import { type Subject, subjectsOf, type WantedState } from '@systole/diagnostics/outcome/wanted-state';
+import { allDeployed, type Subject, subjectsOf, type WantedState } from '@systole/diagnostics/outcome/wanted-state';
 
 /** Maximum length of the command line recorded in the history. The daemon rejects more than 4096 characters. */
 const COMMAND_CHARACTERS = 4000;
@@ -116,6 +116,10 @@ export async function changeConfiguration(
   await waitIfAsked(context, wanted, planned);
   return undefined;
 }
+
+/** What `--wait` expects of a command that replaces the whole configuration. */
+export const wantedOfFile = ({ options }: Context, { configuration }: Cib): WantedState | undefined =>
+  options.waitMs === undefined ? undefined : allDeployed(configuration);
 
 /** Asks for confirmation if the change would disturb resources other than `own`. */
 export async function isAgreed(context: Context, before: Cib, after: Cib, own: readonly string[]): Promise<boolean> {

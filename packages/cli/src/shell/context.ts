@@ -83,7 +83,7 @@ export class Context {
     const live = socketTransport(this.#socket);
     const redirected: Transport = {
       request: async (request) => (await import('./working-copy.ts')).requestOfCopy(copy, live, request),
-      lines: (path) => live.lines(path),
+      lines: (path, signal) => live.lines(path, signal),
     };
     return new Client(guardDryRun(redirected, isDryRun));
   }

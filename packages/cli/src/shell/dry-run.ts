@@ -25,5 +25,5 @@ function isReadOnly({ method, path, body = '{}' }: TransportRequest): boolean {
 export const guardDryRun = (transport: Transport, isDryRun: () => boolean): Transport => ({
   request: (request) =>
     isDryRun() && !isReadOnly(request) ? Promise.reject(new DryRunStop()) : transport.request(request),
-  lines: (path) => transport.lines(path),
+  lines: (path, signal) => transport.lines(path, signal),
 });

@@ -34,21 +34,15 @@ export async function waitIfAsked(context: Context, wanted?: WantedState, change
   const { waitMs } = context.options;
   if (waitMs !== undefined) {
     await waitForResult(context, waitMs, { wanted, change });
-    const report = await statusNow(context);
-    if (report !== undefined) await printErrors(context, wanted, report);
+    const report = wanted?.resources === undefined ? await statusNow(context) : undefined;
+    if (report !== undefined) await printErrors(context, report);
   } else if (wanted !== undefined) await printObstacles(context, wanted);
 }
 
 /** Prints the cluster's errors after a wait. The change was applied, but it may have caused resources to fail. */
-async function printErrors(context: Context, wanted: WantedState | undefined, report: StatusReport): Promise<void> {
+async function printErrors(context: Context, report: StatusReport): Promise<void> {
   const { statusFindings } = await import('@systole/diagnostics/findings/findings');
-  // A start succeeds without a primary, because many agents set their promotion score only in a later monitor.
-  const clones = wanted?.concerns(report).map(({ within }) => within) ?? [];
-  const mayAffectAny = wanted?.resources === undefined;
-  const errors = statusFindings(report, Date.now()).filter(
-    ({ level, code, about }) =>
-      (mayAffectAny && level === 'error') || (code === 'resource.unpromoted' && clones.includes(about.resource)),
-  );
+  const errors = statusFindings(report, Date.now()).filter(({ level }) => level === 'error');
   for (const error of errors.slice(0, MAX_FINDINGS_SHOWN))
     context.remark(
       `the cluster ${report.transition.state === 'idle' ? 'is idle but ' : ''}has an error: ${diagnosticText(error)}`,

@@ -75,7 +75,9 @@ export async function requestOfCopy(
 
 async function answerFrom(copy: CopyInUse, { method, path, body = '' }: TransportRequest): Promise<unknown> {
   if (method === 'POST')
-    return path === routes.changeConfiguration.path ? await change(copy, JSON.parse(body) as ChangeRequest) : undefined;
+    return path.split('?')[0] === routes.changeConfiguration.path
+      ? await change(copy, JSON.parse(body) as ChangeRequest)
+      : undefined;
   if (path === routes.getCib.path) return { cib: readCopy(copy) };
   // Changing a copy triggers no actions, so there is nothing to wait for.
   return path.startsWith(routes.waitUntilIdle.path) ? { isIdle: true } : undefined;

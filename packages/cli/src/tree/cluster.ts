@@ -114,14 +114,14 @@ export const cluster: Level = {
       summary: 'shut down this node gracefully: move its resources away and stop the daemon',
       safety: { simulatedAs: 'procedure stop' },
       details:
-        'While other nodes are online, it requires --force if a service would stop, because it cannot move or quorum is lost. Asks first on a terminal. With --wait, returns when the daemon has exited.',
+        'While other nodes are online, it requires --force if a service would stop, because it cannot move or quorum is lost. Asks first on a terminal. With --wait, it first verifies that the services have started elsewhere, and otherwise moves them back and fails. It then returns when the daemon has exited.',
       options: stopOptions,
       arguments: [optional('--all', ['--all'])],
       isRaw: true,
       run: async (context, args) =>
         readCommandOptions(args, stopOptions).values.all === true
           ? (await wholeCluster()).stopAll(context)
-          : (await clusterCommands()).stop(context),
+          : (await import('../commands/cluster/stop.ts')).stop(context),
     },
     {
       word: 'restart',

@@ -1,11 +1,20 @@
-/** Follows a request until there is a verdict, and rolls back a change that has stopped a service. */
+/** Follows a request until there is a verdict, and rolls back a change that has stopped a service or that a program has refused. */
 import type { RequestOutcome } from '@systole/api';
-import { type Change, type Cib, diff, pendingOperations, resourceIdOf, unconditionalValues } from '@systole/cib';
+import {
+  type Change,
+  type Cib,
+  diff,
+  pendingOperations,
+  resourceIdOf,
+  unconditionalValues,
+  withoutOperations,
+} from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { AttributeUpdate } from '@systole/language/edits/operation';
 import { rowsNamed } from '@systole/language/edits/find';
 import { toleratedInterruptionMs } from '@systole/pe/services';
 import {
+  isRefusal,
   type PlannedChange,
   type Request,
   servicesNamed,
@@ -34,16 +43,22 @@ export async function follow(cluster: ClusterPort, request: Request): Promise<Re
   const { change, wanted } = request;
   const resources = wanted?.resources && [...wanted.resources, ...(change?.forecast.touched ?? [])];
   await cluster.untilDone(change?.before.cib, resources);
+  let awaitsPrimary = false;
   const verdict = await observeUntil(
     cluster,
     (now) => verdictOf(request, now),
-    // Without a failure, a service may only be waiting for an agent: for a promotion score, or for a node attribute.
-    ({ lost, failures }) => lost.length === 0 || failures.length > 0,
+    (latest) => {
+      // Without a failure, a service may only be waiting for an agent: for a promotion score, or for a node attribute.
+      if (latest.lost.length > 0) return latest.failures.length > 0;
+      // What depends on the primary starts after it.
+      awaitsPrimary ||= latest.awaitsPrimary;
+      return latest.headline === undefined || !awaitsPrimary;
+    },
   );
-  const { headline, unmet, lost, warnings } = verdict;
+  const { headline, unmet, warnings } = verdict;
   if (headline === undefined) return { isFulfilled: true, unmet, warnings };
   const failed = { isFulfilled: false, text: withUnmet(headline, unmet), unmet, warnings };
-  if (change === undefined || !mayRollBack(change, lost)) return failed;
+  if (change === undefined || !mayRollBack(change, verdict)) return failed;
   try {
     const result = await rollBack(cluster, change, verdict);
     return { ...failed, text: `${failed.text}. It was rolled back, ${result}`, isRolledBack: true };
@@ -71,24 +86,32 @@ async function observeUntil<T>(
   }
 }
 
-/** A restart leaves nothing to roll back, and a return to maintenance would prevent the recovery. */
-function mayRollBack({ before, after }: PlannedChange, lost: readonly string[]): boolean {
-  const restarts = ({ configuration }: Cib): number =>
-    pendingOperations(configuration).filter(({ kind }) => kind === 'restart').length;
+const restartsIn = ({ configuration }: Cib) =>
+  pendingOperations(configuration).filter(({ kind }) => kind === 'restart');
+
+/** A restart leaves nothing to roll back unless it was refused, and a return to maintenance would prevent the recovery. */
+function mayRollBack({ before, after }: PlannedChange, { lost, failures }: Verdict): boolean {
+  if (after === before.cib) return false;
+  if (failures.some(isRefusal)) return true;
   const wasManaged = (id: string): boolean => rowsNamed(before.status.resources, id).every(({ managed }) => managed);
-  return lost.some(wasManaged) && restarts(after) <= restarts(before.cib);
+  return lost.some(wasManaged) && restartsIn(after).length <= restartsIn(before.cib).length;
 }
 
 async function rollBack(cluster: ClusterPort, { before, after }: PlannedChange, verdict: Verdict): Promise<string> {
   const { cib } = await cluster.observe();
-  // The cluster removes the constraints of a move by itself.
+  // The cluster removes the elements of a move or a restart by itself.
   const isUndone = diff(cib, { ...cib, configuration: before.cib.configuration }).edits.length === 0;
-  const inverse = diff(after, { ...after, configuration: before.cib.configuration });
+  const lasting = (one: Cib): Cib => ({
+    ...after,
+    configuration: withoutOperations(one.configuration, restartsIn(one)),
+  });
+  const inverse = diff(lasting(after), lasting(before.cib));
   if (!isUndone && inverse.edits.length > 0) await cluster.rollBack(inverse);
   for (const update of earlierAttributes(before.cib, after)) await cluster.setAttributes(update);
   for (const resource of brokenByChange(before, verdict)) await cluster.cleanUp(resource);
   const { lost } = verdict;
-  await cluster.untilDone(after, lost);
+  await cluster.untilDone(after, [...lost, ...verdict.failures.filter(isRefusal).map(({ resource }) => resource)]);
+  if (lost.length === 0) return 'and no service was interrupted';
   const down = await observeUntil(
     cluster,
     ({ status }) => stillDown(status, lost),
@@ -101,10 +124,12 @@ async function rollBack(cluster: ClusterPort, { before, after }: PlannedChange, 
 
 /**
  * A resource that has failed even where it used to work was broken by the change, so its failures must not delay its return. Failures
- * on other nodes only are faults of those nodes, and stay. So does a failed stop, after which the resource may still be running.
+ * on other nodes only are faults of those nodes, and stay. So does a failed stop, after which the state of the resource is
+ * unknown. A program that has refused its stop is intact.
  */
 function brokenByChange({ status }: Snapshot, { failures }: Verdict): readonly string[] {
   return [...Map.groupBy(failures, ({ resource }) => resourceIdOf(resource))].flatMap(([id, own]) => {
+    if (own.some(isRefusal)) return id;
     const homes = rowsNamed(status.resources, id).flatMap(({ nodes }) => nodes);
     return own.some(({ node }) => homes.includes(node)) && own.every(({ operation }) => operation !== 'stop') ? id : [];
   });

@@ -2,8 +2,8 @@
 import type { FailureRow, StatusReport } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
 import { type Cib, resourceIdOf } from '@systole/cib';
-import { listed } from '@systole/kernel';
-import { servicesOf } from '@systole/pe/services';
+import { isRefusedStop, listed } from '@systole/kernel';
+import { serviceNameOf, servicesOf } from '@systole/pe/services';
 import { affectedBy } from '../decision/remaining-actions.ts';
 import { namesChanged } from './awaited-actions.ts';
 import { killedHeadline, killedPrograms } from './killed-programs.ts';
@@ -38,7 +38,7 @@ export interface Request {
 
 export interface PlannedChange {
   readonly before: Snapshot;
-  /** The CIB as it was submitted. */
+  /** The CIB as it was submitted. For a procedure, which rolls back by itself, it is `before.cib`. */
   readonly after: Cib;
   /** The change has been submitted, so the operator has accepted its `stops`. */
   readonly forecast: Forecast;
@@ -48,8 +48,10 @@ export interface Verdict {
   /** Absent if the request was fulfilled. */
   readonly headline?: string;
   readonly unmet: readonly string[];
-  /** The primitives that the change has stopped, although it did not ask for that. */
+  /** The primitives that the change has stopped, although it did not ask for that or could not be completed. */
   readonly lost: readonly string[];
+  /** The request may still be fulfilled, because many agents choose a primary only in a later monitor. */
+  readonly awaitsPrimary: boolean;
   /** The new failures of the resources that the change affects. */
   readonly failures: readonly FailureRow[];
   readonly warnings: readonly string[];
@@ -63,17 +65,34 @@ export const servicesNamed = (status: Pick<StatusReport, 'resources'>, ids: read
 export function verdictOf({ wanted, change, isForced }: Request, now: Snapshot): Verdict {
   const unmet = wanted?.unmet(now.status, now.cib) ?? [];
   const unreached = 'the cluster did not reach the requested state';
-  if (change === undefined) return { ...headed(unreached, unmet), lost: [], failures: [], warnings: [] };
+  const concerned = new Set(wanted?.concerns(now.status).map(serviceNameOf));
+  const unpromoted = [...servicesOf(now.status).values()].flatMap(({ name, state }) =>
+    state === 'no-primary' ? name : [],
+  );
+  const awaitsPrimary = unpromoted.some((name) => concerned.has(name));
+  if (change === undefined) return { ...headed(unreached, unmet), lost: [], awaitsPrimary, failures: [], warnings: [] };
   const { before, after, forecast } = change;
   const isAffected = affectedBy(after.configuration, [...forecast.touched, ...namesChanged(before.cib, after)]);
   const isOwn = (resource: string): boolean => isAffected({ operation: 'stop', resource });
   const failures = failuresSince(before.status, now.status).filter(({ resource }) => isOwn(resource));
+  const names = namesIn(now.status);
+  const refusals = failures.filter(isRefusal);
+  if (refusals.length > 0) {
+    const served = [...working(before.status).values()].flatMap(({ name, state }) => (state === 'up' ? name : []));
+    return {
+      headline: 'the change could not be completed',
+      unmet: refusals.map((one) => describeFailure(one, names)),
+      lost: stillDown(now.status, served.filter(isOwn)),
+      awaitsPrimary: false,
+      failures,
+      warnings: [],
+    };
+  }
   const lost = isForced
     ? []
     : lostServices(working(before.status), working(now.status), now.cib.configuration).filter(
         (name) => isOwn(name) && !forecast.stops.includes(name),
       );
-  const names = namesIn(now.status);
   const isRestarted = mayRestart(before.cib, after);
   const stalled = (now.status.rollingRestarts ?? [])
     .filter(({ resource }) => isRestarted(resource))
@@ -98,10 +117,15 @@ export function verdictOf({ wanted, change, isForced }: Request, now: Snapshot):
   return {
     ...(problems.find(({ headline }) => headline !== undefined) ?? { unmet: [] }),
     lost,
+    awaitsPrimary: awaitsPrimary || (added.length > 0 && unpromoted.some(isOwn)),
     failures,
     warnings: isForced ? unreachable : [],
   };
 }
+
+/** The program is still running, because a stop would have lost its data. */
+export const isRefusal = ({ operation, result }: FailureRow): boolean =>
+  operation === 'stop' && isRefusedStop(result?.exitReason);
 
 const headed = (headline: string, unmet: readonly string[]): Pick<Verdict, 'headline' | 'unmet'> =>
   unmet.length === 0 ? { unmet } : { headline, unmet };

@@ -5,7 +5,7 @@
 import type { FailureRow, ResourceRow, StatusReport } from '@systole/api';
 import { namesIn, type ResourceNames } from '@systole/api/resource-names';
 import { allPrimitives, type Cib, type Configuration, resourceIdOf } from '@systole/cib';
-import type { Draft } from '@systole/language/draft/draft';
+import { Draft } from '@systole/language/draft/draft';
 import { namesWithin, rowsNamed } from '@systole/language/edits/find';
 import { placesOf, type Target } from '@systole/language/edits/move';
 import { notRestarted } from '@systole/language/edits/restart';
@@ -73,7 +73,7 @@ export const isUnhealthy = ({ degraded = [], resources }: StatusReport, id: stri
   return sick.length > 0 && nodes.every((node) => sick.some((one) => one.node === node));
 };
 
-/** Describes the services that are unhealthy, or down in a way that `hasFailed` accepts. */
+/** Describes the services that are unhealthy, have no primary, or are down in a way that `hasFailed` accepts. */
 function noneFailed(
   subjects: readonly Subject[],
   hasFailed: (service: Service<ResourceRow>, report: StatusReport) => boolean,
@@ -85,6 +85,7 @@ function noneFailed(
       const name = isNew ? `${service.name} was created, but` : namesIn(report).of(service.name);
       if (isUnhealthy(report, service.name))
         return `${name} ${isNew ? 'its health check fails' : 'fails its health check'}`;
+      if (service.state === 'no-primary') return `${name} has no primary`;
       return isUnavailable(service) && hasFailed(service, report) ? `${name} is not running` : [];
     });
   return { concerns, resources: idsOf(subjects), unmet };
@@ -122,6 +123,7 @@ export function started(
       const places = instancesOf(report, subject);
       const { state } = services.get(subject.id) ?? {};
       if (state === 'crash-loop') return [`${name} is in a crash loop`];
+      if (state === 'no-primary') return [`${name} has no primary`];
       if (isUnhealthy(report, subject.id))
         return [`${names.checkedBy(subject.id)} is running, but its health check fails`];
       if (places === 0) return [`${name} is not running`];
@@ -137,7 +139,7 @@ export function started(
   return { concerns, resources: idsOf(subjects), unmet };
 }
 
-/** No new primitive is down because it failed. One that only waits for a later constraint is fine. */
+/** No new primitive has failed or lacks a primary. One that only waits for a later constraint is fine. */
 export function created(before: Configuration, after: Configuration): WantedState {
   const known = new Set(allPrimitives(before.resources).map(({ id }) => id));
   const added = allPrimitives(after.resources).filter(({ id }) => !known.has(id));
@@ -156,16 +158,18 @@ export const subjectsNamed = ({ resources }: StatusReport, name: string | undefi
 const hasFailures = ({ name, rows }: Service<ResourceRow>, { failures }: StatusReport): boolean =>
   rows[0]?.failedProbes !== undefined || failures.some((one) => isFailureOf(one, name));
 
-/** None of the resources is down, unless they wait for a primary: many agents choose one only in a later monitor. */
+/** None of the resources is down. */
 export const deployed = (subjects: readonly Subject[], isNew = true): WantedState =>
-  noneFailed(
-    subjects,
-    (service, report) => {
-      const services = servicesOf({ ...report, resources: concerning(subjects)(report) });
-      return hasFailures(service, report) || services.values().every(({ state }) => state !== 'no-primary');
-    },
-    isNew,
-  );
+  noneFailed(subjects, () => true, isNew);
+
+/** For a command that replaces the whole configuration: every resource that should run is running. */
+export function allDeployed(configuration: Configuration): WantedState {
+  const ids = configuration.resources.map(({ id }) => id);
+  return deployed(subjectsOf(new Draft(configuration), ids), false);
+}
+
+/** Asks for nothing in particular, and limits the wait to the resources that the change touches. */
+export const unspecific: WantedState = { concerns: () => [], resources: [], unmet: () => [] };
 
 /** The resources have been stopped, and run again. `draft` and `cib` are the configuration and the CIB before the restart. */
 export function restarted(draft: Draft, ids: readonly string[], before: StatusReport, cib: Cib): WantedState {

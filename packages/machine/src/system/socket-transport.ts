@@ -43,7 +43,7 @@ export function socketTransport(socketPath: string): Transport {
         outgoing.on('socket', (socket) => socket.once('connect', () => (hasConnected = true)));
         outgoing.end(body);
       }),
-    lines: (path) => streamLines(socketPath, path),
+    lines: (path, signal) => streamLines(socketPath, path, signal),
   };
 }
 
@@ -96,9 +96,9 @@ function explain(error: Error, socketPath: string): Error {
   );
 }
 
-async function* streamLines(socketPath: string, path: string): AsyncGenerator<string> {
+async function* streamLines(socketPath: string, path: string, signal?: AbortSignal): AsyncGenerator<string> {
   const incoming = await new Promise<AsyncIterable<Buffer>>((resolve, reject) => {
-    const outgoing = httpRequest()({ socketPath, method: 'GET', path, headers: headers(undefined) }, resolve);
+    const outgoing = httpRequest()({ socketPath, method: 'GET', path, headers: headers(undefined), signal }, resolve);
     outgoing.on('error', (error) => reject(explain(error, socketPath)));
     outgoing.end();
   });

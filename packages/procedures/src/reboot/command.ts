@@ -18,10 +18,13 @@ const analysisPollMs = 2000;
 /** Returns when the machine has begun to reboot, or the turn has been released. */
 export function* rebootNode(run: Run, request: RebootRequest): Steps<'rebooting' | 'finished'> {
   yield* takeTurn(request);
+  let before: Observation | undefined;
   let seen: Procedure | undefined;
   let done: { readonly step: string; readonly outcome: Outcome } | undefined;
   for (; ; yield* call('sleep', pollMs)) {
-    const { cib, wall } = yield* observe(request);
+    const now = yield* observe(request);
+    run.recordKills(request.node, (before ??= now), now);
+    const { cib, wall } = now;
     const { procedure } = cib.status;
     if (procedure?.runId !== request.runId) {
       if (phaseOf(seen) === 'syncing') return 'finished';

@@ -10,7 +10,7 @@ import { allPrimitives, type Cib, isEqual, type Json } from '@systole/cib';
 import { renderPlan } from '@systole/diagnostics/decision/plan';
 import { SystoleError } from '@systole/kernel';
 import { parse } from 'yaml';
-import { commit } from '../../shell/change.ts';
+import { commit, wantedOfFile } from '../../shell/change.ts';
 import { readCibXml } from '../../shell/cib-xml.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import { readBytes } from '../../shell/compressed-file.ts';
@@ -217,7 +217,9 @@ async function restoreConfiguration(
     writeAll(context, backup, dirname(nodeFilePath(context)), missing);
     context.remark('restored missing secrets on this node; run the same command on the other nodes to restore theirs');
   }
-  const committed = await commit(context, `restore ${file}`, after.live, after.cib, undefined, 'import');
+  // Whatever depends on a misplaced service stays down, and its error says why.
+  const wanted = misplaced.length === 0 ? wantedOfFile(context, after.cib) : undefined;
+  const committed = await commit(context, `restore ${file}`, after.live, after.cib, wanted, 'import');
   if (misplaced.length > 0 && !isDryRun) throw misplacedError(misplaced);
   if (committed === undefined) return;
   if (isTest) context.remark('this test cluster has no fence devices, alerts or tickets, and starts no resources');

@@ -1,7 +1,7 @@
 /** `systole cib import`: imports a configuration from a file or a past transition. */
 import { existsSync } from 'node:fs';
 import { type Cib, withoutFacts } from '@systole/cib';
-import { commit, liveCib } from '../../shell/change.ts';
+import { commit, liveCib, wantedOfFile } from '../../shell/change.ts';
 import { readCibXml } from '../../shell/cib-xml.ts';
 import type { Context } from '../../shell/context.ts';
 import { type StoredDecision, isStoredInput, readStoredDecision } from '../../shell/stored-decision.ts';
@@ -78,7 +78,7 @@ async function takeOver(context: Context, file: string, cib: Cib): Promise<void>
   const after = await configurationAfter(context, await withLiveProtections(context, cib));
   if (after === undefined) return;
   if (cib.status.nodes.length > 0) await (await import('./adopt.ts')).warnOfLoss(context, file, cib, after);
-  await commit(context, `cib import ${file}`, after.live, after.cib, undefined, 'import');
+  await commit(context, `cib import ${file}`, after.live, after.cib, wantedOfFile(context, after.cib), 'import');
 }
 
 /**

@@ -17,6 +17,7 @@ import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { clusterSettings, execute, startRun } from '../../shell/procedure.ts';
 import { warnOfLowerResilience } from '../../shell/resilience.ts';
+import { needNoKills } from '../../shell/kills.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
 import { remainingSteps } from './cluster-settings.ts';
 import { bothNeededStep, checkNodeName, stepsAfterRemoval, stepsToJoin } from './member-steps.ts';
@@ -60,7 +61,9 @@ async function prepareJoin(context: Context, request: MemberRequest): Promise<vo
   const result = isReplacement
     ? `${node} is offline and in standby. A new machine can now join under its name.`
     : `Added ${node} in standby. Its vote counts once it has joined.${enablesTwoNode ? ' Two-node mode is enabled.' : ''}`;
-  context.answer({ node, nextSteps: steps }, `${result}${remainingSteps(steps)}`);
+  const text = `${result}${remainingSteps(steps)}`;
+  needNoKills(run.killed, text);
+  context.answer({ node, nextSteps: steps }, text);
 }
 
 export async function remove(context: Context, args: readonly string[]): Promise<void> {
@@ -100,7 +103,9 @@ export async function remove(context: Context, args: readonly string[]): Promise
   const steps = stepsAfterRemoval({ node, settings, configuration, pair });
   const mode = pair === 'twoNodeMode' ? ' Two nodes remain, so two-node mode is enabled.' : '';
   const facts = { done: true, version: run.version, node, nextSteps: steps };
-  context.answer(facts, `Removed ${node}.${mode}${remainingSteps(steps)}`);
+  const text = `Removed ${node}.${mode}${remainingSteps(steps)}`;
+  needNoKills(run.killed, text);
+  context.answer(facts, text);
 }
 
 /**

@@ -3,8 +3,10 @@ import type { StatusReport } from '@systole/api';
 import { clusterStopAttribute } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { Context } from '../../shell/context.ts';
+import { needNoKills } from '../../shell/kills.ts';
 import { until } from '../../shell/until.ts';
-import { service, untilGone } from './cluster.ts';
+import { service } from './cluster.ts';
+import { shutDownAndWait } from './stop.ts';
 
 const defaultTimeoutMs = 300_000;
 
@@ -21,13 +23,14 @@ export async function stopAll(context: Context): Promise<void> {
   const what = `all resources, and the daemons on ${online.join(', ')}`;
   if (context.options.isDryRun) return context.answer({ nodes: online }, `would stop ${what}`);
   if (context.terminal.isInteractive && !(await context.confirm(`Stop ${what}?`))) return;
-  await context.client.setAttributes({ node: report.node, values: { [clusterStopAttribute]: 'true' } });
-  await untilGone(context, report.node, context.options.waitMs ?? defaultTimeoutMs);
-  context.answer(
-    { nodes: online },
-    `${report.node} has stopped. The other nodes stop as soon as their resources have.\n` +
-      'To start the cluster again, boot the nodes, or run systole cluster start on each.',
+  const killed = await shutDownAndWait(context, report, context.options.waitMs ?? defaultTimeoutMs, () =>
+    context.client.setAttributes({ node: report.node, values: { [clusterStopAttribute]: 'true' } }),
   );
+  const text =
+    `${report.node} has stopped. The other nodes stop as soon as their resources have.\n` +
+    'To start the cluster again, boot the nodes, or run systole cluster start on each.';
+  needNoKills(killed, text);
+  context.answer({ nodes: online }, text);
 }
 
 /** A stopped daemon cannot be reached over the cluster network, so this can only wait for the other nodes. */

@@ -85,6 +85,7 @@ async function goBack(context: Context, request: UndoRequest, expected: Configur
   const answer = await context.client.restoreConfiguration({
     ...request,
     override: context.options.isForced ? 'import' : undefined,
+    stops: 'accept',
   });
   printWarnings(context, answer.warnings);
   await waitIfAsked(context, undefined, planned);

@@ -14,6 +14,7 @@ import { rebootOptions } from '../../options/node-reboot.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
+import { needNoKills } from '../../shell/kills.ts';
 import { executeOn, type Host, hostOf, startRun } from '../../shell/procedure.ts';
 import { drainWarnings } from '../../shell/resilience.ts';
 import { controlDaemon } from '../cluster/daemon-service.ts';
@@ -123,12 +124,12 @@ async function perform(context: Context, options: Options, session: Session): Pr
   if (isDryRun) return await describe(run, problem);
   if (problem !== undefined) throw new SystoleError('refused', `cannot reboot ${node}: ${problem}`);
   const result = await executeOn(rebootHost(run), rebootNode(procedureRun, request));
-  finish(
-    result,
+  const text =
     result === 'rebooting'
       ? `${node} is rebooting; the cluster checks it when it is back`
-      : `${node} is back in service`,
-  );
+      : `${node} is back in service`;
+  needNoKills(procedureRun.killed, text);
+  finish(result, text);
 }
 
 function warnOfLockFile({ say }: Reboot, { node, resources }: StatusReport): void {

@@ -19,7 +19,7 @@ import { execute, startRun } from '../../shell/procedure.ts';
 import { checkStandbys } from '../../shell/release-checks.ts';
 import { serviceRow } from './list.ts';
 import { inTurn, runService } from './procedure.ts';
-import { announce, logOf, needCleanStops } from './report.ts';
+import { announce, logOf, needFulfilled } from './report.ts';
 
 export async function deploy(context: Context, args: readonly string[]): Promise<void> {
   const { values, positionals } = readCommandOptions(args, deployOptions, { allowPositionals: true });
@@ -59,8 +59,8 @@ export async function deploy(context: Context, args: readonly string[]): Promise
         restarted,
         result.memory?.roll?.request?.starts,
       );
+    await needFulfilled(context, service, { cib, status: before });
     const report = await context.client.status();
-    needCleanStops(service, before, report);
     const skipped = report.nodes.filter(
       (one) => (values.node ?? one.name) === one.name && !restarted.includes(one.name),
     );

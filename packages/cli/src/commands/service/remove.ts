@@ -14,7 +14,7 @@ import { changeConfiguration, isAgreed, liveCib, serviceCommand } from '../../sh
 import type { Context } from '../../shell/context.ts';
 import { warnOfRiskyChange } from '../../shell/resilience.ts';
 import { announcing, commandLine, inTurn, runService } from './procedure.ts';
-import { needSuccess } from './report.ts';
+import { needFulfilled, needSuccess } from './report.ts';
 import { describeRelease, planRelease } from './volume-removal.ts';
 
 export async function remove(context: Context, name: string): Promise<void> {
@@ -78,6 +78,10 @@ export async function remove(context: Context, name: string): Promise<void> {
         `note: ${value} stays disabled if "service add" disabled it; to run it outside the cluster: ${sh`systemctl enable --now ${value}`}`,
       );
     const data = volume && (await describeRelease(context, volume));
+    await needFulfilled(context, service, { cib, status }).catch((error: unknown) => {
+      if (data !== undefined) context.remark(data);
+      throw error;
+    });
     context.answer(
       { service: name, removed: ids, ...defined({ data }) },
       `${name} was stopped and removed.${data === undefined ? '' : `\n${data}`}`,

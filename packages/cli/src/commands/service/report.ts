@@ -1,14 +1,15 @@
 /** Output that the `service` commands share. */
-import type { StatusReport } from '@systole/api';
 import { reasonCodes, type ServiceParts } from '@systole/cib';
-import { killedHeadline, killedPrograms } from '@systole/diagnostics/outcome/killed-programs';
-import { withUnmet } from '@systole/diagnostics/outcome/verdict';
+import type { Snapshot } from '@systole/diagnostics/outcome/verdict';
+import { unspecific } from '@systole/diagnostics/outcome/wanted-state';
 import { defined, indented, printable, SystoleError } from '@systole/kernel';
 import type { Progress } from '@systole/procedures/driven-record';
+import { defaultTimeoutMs } from '@systole/procedures/run';
 import { logEndsOf, logsSince } from '@systole/services/steps/health';
 import type { ServiceMemory } from '@systole/services/steps/memory';
 import type { Context } from '../../shell/context.ts';
 import { ignoreRequestError } from '../../shell/failure.ts';
+import { waitForResult } from '../../shell/wait.ts';
 
 const logLines = 15;
 
@@ -69,10 +70,15 @@ export async function needSuccess(
   });
 }
 
-/** @throws SystoleError `failed` if one of the service's programs has been killed since `before`. */
-export function needCleanStops({ ids }: ServiceParts, before: StatusReport, now: StatusReport): void {
-  const unmet = killedPrograms(before, now, (resource) => ids.includes(resource));
-  if (unmet.length > 0) throw new SystoleError('failed', withUnmet(killedHeadline, unmet), { details: { unmet } });
+/**
+ * Gets the verdict on a procedure whose own steps have succeeded. They verify only the service, not what depends on it.
+ *
+ * @throws SystoleError `failed` if a program was killed, or another service has stopped.
+ */
+export async function needFulfilled(context: Context, { ids }: ServiceParts, before: Snapshot): Promise<void> {
+  const { waitMs = defaultTimeoutMs, isForced } = context.options;
+  const change = { before, after: before.cib, forecast: { touched: ids, stops: [] }, command: '', isForced };
+  await waitForResult(context, waitMs, { wanted: unspecific, change });
 }
 
 async function whyNotStarted(context: Context): Promise<string> {

@@ -14,7 +14,7 @@ import { describeService, serviceRow } from './list.ts';
 import { needDataNodes } from './local-data.ts';
 import { surveyNodes } from './nodes.ts';
 import { announcing, commandLine, inTurn, runService } from './procedure.ts';
-import { announce, needCleanStops, needSuccess } from './report.ts';
+import { announce, needFulfilled, needSuccess } from './report.ts';
 import { readChange } from './request.ts';
 import { protect } from './volume-protection.ts';
 import { grow, type Outcome, replicate } from './volume-set.ts';
@@ -68,8 +68,8 @@ export async function set(context: Context, args: readonly string[]): Promise<vo
       progress: announcing(context),
     });
     await needSuccess(context, name, progress, { verb: 'changed', restored: '; it has its previous settings' });
+    await needFulfilled(context, service, { cib, status });
     const now = await context.client.status();
-    needCleanStops(service, status, now);
     const row = serviceRow(serviceNamed((await context.client.cib()).configuration, name), now);
     const restarted = Object.keys(progress.memory?.roll?.restarted ?? {});
     const state = input.running === undefined ? '' : ` ${describeService(row)}`;

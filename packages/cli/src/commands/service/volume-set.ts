@@ -21,7 +21,7 @@ import { checkService } from './checks.ts';
 import { describeService, serviceRow } from './list.ts';
 import { surveyNodes } from './nodes.ts';
 import { announcing, commandLine, runService, type Turn } from './procedure.ts';
-import { announce, needSuccess } from './report.ts';
+import { announce, needFulfilled, needSuccess } from './report.ts';
 import { needNoProblems, needSameVolume, planVolume } from './volume-setup.ts';
 import { attachedDisks } from './volume-survey.ts';
 
@@ -58,7 +58,8 @@ export async function replicate(
     configuration,
     settings,
   );
-  const rows = (await context.client.status()).resources.filter(({ id }) => service.ids.includes(resourceIdOf(id)));
+  const status = await context.client.status();
+  const rows = status.resources.filter(({ id }) => service.ids.includes(resourceIdOf(id)));
   if (rows.some(({ managed }) => !managed))
     throw refused(`${name} is unmanaged, blocked or in maintenance; see systole status`);
   const activeNodes = [...new Set(rows.flatMap(({ nodes }) => nodes))];
@@ -83,6 +84,7 @@ export async function replicate(
     verb: 'changed',
     restored: `; its data is in its directories on ${plan.source.node}`,
   });
+  await needFulfilled(context, service, { cib, status });
   const row = serviceRow(serviceNamed((await context.client.cib()).configuration, name), await context.client.status());
   return { facts, text: `${isStarted ? describeService(row) : `${name} stays stopped.`}\n${describeVolume(plan)}` };
 }

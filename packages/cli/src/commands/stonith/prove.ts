@@ -5,6 +5,7 @@ import { planProof, prove } from '@systole/procedures/prove';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus } from '../../shell/failure.ts';
 import { bootTimeoutMs, execute, startRun } from '../../shell/procedure.ts';
+import { needNoKills } from '../../shell/kills.ts';
 import { until } from '../../shell/until.ts';
 
 /** How long after the node has rejoined its verdict may still arrive. */
@@ -47,6 +48,8 @@ export async function proveFencing(context: Context, [target = '']: readonly str
   for (const finding of distrusted) context.remark(formatDiagnostic(finding));
   const { devices = [] } = proof;
   const evidence = isOnlyByWatchdog(devices) ? 'its watchdog reset it' : `${devices.join(', ')} rebooted it`;
-  context.answer(proof, `fencing of ${target} is proven: ${evidence}`);
+  const text = `fencing of ${target} is proven: ${evidence}`;
+  needNoKills(run.killed, text);
+  context.answer(proof, text);
   return distrusted.length === 0 ? exitStatus.done : exitStatus.failed;
 }

@@ -61,12 +61,13 @@ function readOrigin(text: string | undefined): Result<ServiceOrigin | undefined,
 /** The node passes the change through admission control. */
 async function submit(
   backend: Backend,
-  { query: { override, wait }, access }: Omit<Call<'changeConfiguration'>, 'body'>,
+  { query: { override, stops: given, wait }, access }: Omit<Call<'changeConfiguration'>, 'body'>,
   change: Change,
   options: Pick<ChangeRequest, 'ifEpoch' | 'command'> & { readonly origin?: Origin },
 ): Promise<Outcome<Versioned>> {
   if (override !== undefined && override !== 'force' && override !== 'import')
     return invalid(`override must be force or import, not "${override}"`);
+  if (given !== undefined && given !== 'accept') return invalid(`stops must be accept, not "${given}"`);
   const { user } = access.caller;
   const send = async (): Promise<Outcome<Versioned>> =>
     (await access.request({
@@ -76,9 +77,11 @@ async function submit(
       ...options,
       ...(override && { override }),
     })) as Outcome<Versioned>;
-  if (wait === undefined) return await send();
-  if (!/^[1-9]\d{0,7}$/.test(wait)) return invalid(`wait must be a number of milliseconds, not "${wait}"`);
-  const [isForced, before] = [override !== undefined, await snapshotFor(access)];
+  const isForced = override !== undefined || given !== undefined;
+  if (wait === undefined && isForced) return await send();
+  if (wait !== undefined && !/^[1-9]\d{0,7}$/.test(wait))
+    return invalid(`wait must be a number of milliseconds, not "${wait}"`);
+  const before = await snapshotFor(access);
   const after = applyChange(before.cib, change);
   // Admission control has the errors for these.
   if (!after.ok || !checkChangedCib(before.cib, after.value).ok) return await send();
@@ -86,11 +89,11 @@ async function submit(
   if (!forecast.ok) return forecast;
   const stops = forecast.value.stops.filter((id) => !access.hiddenNames().has(id));
   if (forecast.value.stops.length > 0 && !isForced) {
-    const message = `this would stop ${servicesNamed(before.status, stops) || 'another service'}; to do so anyway, add override=force`;
+    const message = `this would stop ${servicesNamed(before.status, stops) || 'another service'}; to do so anyway, add stops=accept`;
     return { ok: false, code: 'refused', message, details: { stops } };
   }
   const answer = await send();
-  if (!answer.ok) return answer;
+  if (!answer.ok || wait === undefined) return answer;
   const request = { change: { before, after: after.value, forecast: forecast.value }, isForced };
   const command = options.command ?? `change ${answer.value.text}`;
   const outcome = await followRequest(backend, access, request, { command, timeoutMs: Number(wait) });

@@ -1,0 +1,90 @@
+/** A command fails if its request was not fulfilled, and leaves the services running where it can. */
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
+import { address, notHere, openCluster } from './cluster.ts';
+import { prepareRedis } from './redis.ts';
+
+const options = { nodes: ['n1', 'n2'], quorum: { two_node: true } };
+const agents = [join(import.meta.dirname, 'agents')];
+const app = `
+property fencing-enabled=false
+primitive app ocf:trial:gated params folder=FOLDER op monitor interval=10s
+location home app 100: n1
+`;
+const store = `
+property fencing-enabled=false
+primitive redis ocf:systole:redis op monitor interval=3s op monitor interval=2s role=Promoted
+clone store redis meta promotable=true notify=true
+primitive address ocf:systole:vip params ip=${address} nic=eth0 op monitor interval=10s
+colocation address-with-primary inf: address store:Promoted
+order promote-first Mandatory: store:promote address:start symmetrical=false
+`;
+
+const failure = (text: RegExp) => ({ code: 1, stderr: expect.stringMatching(text) as string });
+
+describe('a command fails', { ...skipIf(tooSlow, notHere), timeout: 400_000 }, () => {
+  test('if a service cannot start elsewhere, or was killed', async () => {
+    await using cluster = await openCluster(app, { ...options, agents });
+    const { lab } = cluster;
+    const shell = (node: string, line: string) => lab.trySystole(node, line.split(' '));
+    expect(await cluster.runsOn('app')).toBe('n1');
+
+    const broken = join(lab.folder, 'app.start.n2');
+    writeFileSync(broken, 'exit 1');
+    expect(await shell('n1', '--wait cluster stop')).toMatchObject(
+      failure(/start of app on n2 failed.*app recovered\nThe daemon on n1 is still running/s),
+    );
+    expect(await cluster.runsOn('app')).toBe('n1');
+    rmSync(broken);
+    await lab.systole('n1', '--wait', 'resource', 'cleanup', 'app');
+
+    for (const node of options.nodes)
+      writeFileSync(join(lab.folder, `app.stop.${node}`), 'echo "ocf-exit-reason:forced stop: too slow" >&2');
+    expect(await shell('n1', '--wait cluster stop')).toMatchObject(
+      failure(/may have lost data: app on n1: forced stop.*n1 has left the cluster/s),
+    );
+    await lab.daemon('n1').ended;
+    expect(await cluster.runsOn('app', 'n2')).toBe('n2');
+    expect(await shell('n2', '--wait cluster stop')).toMatchObject(failure(/app on n2: forced stop/));
+  });
+
+  test('if a removed service was killed, or a restored one has no primary', async () => {
+    await using cluster = await openCluster(app, { ...options, agents });
+    const { lab } = cluster;
+    const shell = (line: string) => lab.trySystole('n1', line.split(' '));
+    await cluster.runsOn('app');
+    const kills = join(lab.folder, 'app.stop.n1');
+    writeFileSync(kills, 'echo "ocf-exit-reason:forced stop: too slow" >&2');
+    expect(await shell('service remove app')).toMatchObject(failure(/may have lost data: app on n1/));
+    expect(await lab.systole('n1', 'configure', 'show')).not.toContain('app');
+
+    // This agent sets no promotion score.
+    const clone = `primitive db ocf:trial:gated params folder=${lab.folder}\nclone dbs db meta promotable=true`;
+    await lab.systole('n1', 'configure', 'load', 'update', await lab.file('db.crm', clone));
+    const backup = join(lab.folder, 'cluster.backup');
+    await lab.systole('n1', 'backup', backup);
+    await lab.systole('n1', '--force', '--wait', 'configure', 'delete', 'dbs', 'db');
+    expect(await shell(`--wait restore ${backup}`)).toMatchObject(failure(/db has no primary/));
+  });
+
+  test('if Redis refuses to stop, which then serves again', skipIf(needs('redis-server').unmet), async () => {
+    await using cluster = await openCluster(store, { ...options, prepare: prepareRedis });
+    const { lab } = cluster;
+    const redis = async (...args: readonly string[]) =>
+      (await lab.client.run('redis-cli', '-h', address, ...args)).trim();
+    await cluster.runsOn('address');
+    expect(await redis('SET', 'unsaved', '1')).toBe('OK');
+    // No snapshot can replace a directory.
+    for (const node of options.nodes)
+      await lab.machine(node).run('sh', '-c', 'cd /var/lib/redis && rm -f dump.rdb && mkdir dump.rdb');
+    for (const verb of ['restart', 'stop']) {
+      expect(await lab.trySystole('n1', ['--wait', 'resource', verb, 'store'])).toMatchObject(
+        failure(/refused to stop: .*rolled back, and .* recovered/),
+      );
+      expect(await redis('GET', 'unsaved')).toBe('1');
+    }
+  });
+});
