@@ -14,6 +14,7 @@ import { preparedLinks } from '../../packages/daemon/src/host/messaging/links.ts
 import { FileChanges, type FileMessage, readFileMessage } from '../../packages/node/src/network/file-change.ts';
 import { readAnnouncement } from '../../packages/node/src/network/settings-replica.ts';
 import { settingsProblems } from '../../packages/status/src/settings-problems.ts';
+import { ConnectionSharing, readConnectionsMessage } from '../../packages/node/src/addresses/connection-sharing.ts';
 import { ClusterQueries } from '../../packages/node/src/routing/cluster-query.ts';
 import { readEnvelope } from '../../packages/node/src/routing/submissions.ts';
 import { device, level, VirtualFencers, works } from '../../packages/stonith/test/virtual-fencers.ts';
@@ -346,6 +347,20 @@ function arbiter(program: Uint8Array): void {
   }
 }
 
+function connections(program: Uint8Array): void {
+  const script = new Script(program);
+  const sharing = new ConnectionSharing();
+  sharing.update(new Map([['web-ip', 'sole']]), 1, 0);
+  sharing.observe('web-ip', []);
+  const sample = [{ resource: 'web-ip', opened: ['c00002640050c6336407c000'], closed: ['c00002640050c6336407c001'] }];
+  for (let now = 0; !script.isOver && now < 40_000; now += 1000) {
+    const message = readConnectionsMessage(altered(script, sample));
+    if (message !== undefined) sharing.delivered(message, false, now);
+    sharing.takeTickles(now);
+    sharing.takeMessage(now);
+  }
+}
+
 const seeds = (): readonly Uint8Array[] => [1, 2, 3].map((salt) => some(100, salt));
 
 export const memberTargets: Readonly<Record<string, Target>> = {
@@ -357,5 +372,6 @@ export const memberTargets: Readonly<Record<string, Target>> = {
     run: files,
     seeds,
   },
+  connections: { covers: /node\/src\/addresses\/connection-/, run: connections, seeds },
   arbiter: { covers: /quorum\/src\/arbiter\//, run: arbiter, seeds },
 };

@@ -5,6 +5,7 @@
 import { checkMessage as checkControllerMessage } from '@systole/crm';
 import { decodeReport, decodeVerdict } from '@systole/quorum';
 import { readKeyMessage } from '../../packages/messaging/src/keys/key-messages.ts';
+import { ConnectionSharing } from '../../packages/node/src/addresses/connection-sharing.ts';
 import { ClusterQueries, readClusterQuery } from '../../packages/node/src/routing/cluster-query.ts';
 import { readEnvelope } from '../../packages/node/src/routing/submissions.ts';
 import { checkMessage as checkFencerMessage } from '../../packages/stonith/src/contract/check-message.ts';
@@ -25,6 +26,13 @@ test('a cluster query uses the same messages as before', () => {
   const question = asking.ask('r1', queries.events, ['n1', 'n2']).messages;
   const answer = asked.collected('n1/1', 'n1', 'packed').messages;
   expectCompatible('cluster-query', { question, answer });
+});
+
+test('a list of connections keeps its fields', () => {
+  const sharing = new ConnectionSharing();
+  sharing.update(new Map([['web-ip', 'sole']]), 1, 0);
+  sharing.observe('web-ip', ['c00002640050c6336407c000']);
+  expectCompatible('connections', { message: sharing.takeMessage(sharing.wakeAt) });
 });
 
 const bytes = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));

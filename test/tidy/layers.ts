@@ -79,7 +79,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'http/sessions',
     'host/answers host/disk host/leases host/locks host/names',
     'host/resources host/takeover',
-    'host/announcer',
+    'host/announcer host/connections',
     'configuration',
     'host/policy host/replica host/storage',
     'host/runtime',

@@ -20,6 +20,8 @@ import { configurationSchema, siteVotersMax } from '../../packages/daemon/src/co
 import { inputBounds } from '../../packages/daemon/src/host/policy/policy-inputs.ts';
 import { frameBytesMax } from '../../packages/daemon/src/host/remote/remote-tls.ts';
 import { journalFileBytes } from '../../packages/daemon/src/host/storage/journal.ts';
+import { connectionsMax, connectionsPerAddressMax } from '../../packages/node/src/addresses/connection-list.ts';
+import { sharedPerSecondMax, ticklesPerSecondMax } from '../../packages/node/src/addresses/connection-sharing.ts';
 import { unacknowledgedMax } from '../../packages/remote/src/remote-node.ts';
 import { levelIndexMax } from '../../packages/stonith/src/devices/topology.ts';
 import { read } from '../support/repository.ts';
@@ -67,6 +69,10 @@ const limits: Readonly<Record<string, unknown>> = {
   'Recorded console sign-outs': revocationsMax,
   'Open console pages per node': streamsMax,
   'Open console pages per session and node': streamsOfOneMax,
+  'Shared connections per `vip` resource': connectionsPerAddressMax,
+  'Shared connections of all `vip` resources': connectionsMax,
+  'New connections that a node shares per second': sharedPerSecondMax,
+  'Tickle ACKs that a node sends per second': ticklesPerSecondMax,
   'Earlier configurations': earlierConfigurationsMax,
   'Fencing history entries': historyLengthMax,
   'Policy engine inputs': inputBounds.countMax,

@@ -7,11 +7,14 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'access.signedIn': 'A user signed in to the console.',
   'access.signedOut': 'A user signed out of the console.',
   'access.used': 'A user ran a privileged command, such as stopping a daemon.',
+  'address.connectionsReset':
+    'A node has taken over a floating IP address, and resets the TCP connections that clients still had to it.',
   'address.isolated':
     'A node reaches neither another node nor its gateway, so it leaves a floating IP address to any other node.',
   'address.linkLost': 'An interface of a floating IP address is down or missing on a node.',
   'address.linkRestored': 'The interfaces of a floating IP address are up again on a node.',
-  'address.problem': 'A floating IP address is a duplicate, or could not be announced.',
+  'address.problem':
+    'A floating IP address is a duplicate or could not be announced, or its TCP connections could not be listed or reset.',
   'address.restored': 'A floating IP address was deleted outside the cluster, and was added again.',
   'address.yielded': 'A node that is cut off from the others leaves a floating IP address to the host that serves it.',
   'alert.dropped': "Events were dropped because a recipient's queue was full.",

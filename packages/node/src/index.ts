@@ -38,7 +38,14 @@ export { siteTickets, ticketTimes, withTicketChange } from './sites/cib-tickets.
 export { type DiskProbe, DiskVerdict } from './storage/disk-verdict.ts';
 export { isNeededForQuorum, witnessHolder } from './quorum/departure.ts';
 export type { AddressClaim } from './addresses/other-hosts.ts';
-export type { AddressEffect, AddressInput, GuardedAddress } from './addresses/contract.ts';
+export { type Connection, connectionsMax } from './addresses/connection-list.ts';
+export type {
+  AddressEffect,
+  AddressInput,
+  ConnectionEffect,
+  ConnectionsObserved,
+  GuardedAddress,
+} from './addresses/contract.ts';
 export type { ProbeEffect, ProbeInput, ProbeOutcome, ProbeTarget } from './probes/contract.ts';
 export { runningSince } from './probes/probed-services.ts';
 export { probeTimeoutMs } from './probes/timing.ts';

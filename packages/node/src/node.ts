@@ -53,6 +53,7 @@ import { departureProblem, haveQuorum, isLastVote } from './quorum/departure.ts'
 import { AddressRouter, addressRouterId } from './routing/address-router.ts';
 import { routeAlertsEffect } from './routing/alerts-router.ts';
 import { ChangeGate } from './routing/change-gate.ts';
+import { ConnectionRouter } from './routing/connection-router.ts';
 import { CrmRouter } from './routing/crm-router.ts';
 import { FencerRouter } from './routing/fencer-router.ts';
 import { LeaseRouter, leaseRouterId } from './routing/lease-router.ts';
@@ -100,6 +101,7 @@ export class ClusterNode {
   readonly #fencerRouter: FencerRouter;
   readonly #locks: LocksRouter;
   readonly #addresses: AddressRouter;
+  readonly #connections: ConnectionRouter;
   readonly #probes: ProbeRouter;
   readonly #leases: LeaseRouter;
   readonly #gate: ChangeGate;
@@ -305,8 +307,14 @@ export class ClusterNode {
       },
       this.#context,
     );
+    this.#connections = new ConnectionRouter(self, this.#crm, this.#context);
     this.#addresses = new AddressRouter(
-      { ...shared, status: () => this.#engine.status(this.#lastStep), isTwoNode: () => this.isTwoNodeMode },
+      {
+        ...shared,
+        connections: this.#connections,
+        status: () => this.#engine.status(this.#lastStep),
+        isTwoNode: () => this.isTwoNodeMode,
+      },
       this.#context,
     );
     this.#probes = new ProbeRouter(self, this.#crm, Math.floor(wallClock()), this.#context);
@@ -622,6 +630,9 @@ export class ClusterNode {
       case 'fileLock':
         this.#work.push({ for: 'locks', input });
         break;
+      case 'connectionsObserved':
+        this.#connections.observe(input);
+        break;
       case 'addresses':
       case 'addressClaimed':
       case 'addressServed':
@@ -707,6 +718,9 @@ export class ClusterNode {
         case 'locks':
           if (work.input === undefined) this.#locks.factsChanged();
           else this.#locks.step(work.input);
+          break;
+        case 'connections':
+          this.#connections.delivered(work.input.from, work.input.message);
           break;
         default:
           unreachable(work);

@@ -12,3 +12,6 @@ export const previousRelease = { version: '0.8.0', featureSet: 15 } as const;
 
 /** The DC keeps a service on the node that has its local data (`data-node`). */
 export const keepsDataNodes = 16;
+
+/** Members share the TCP connections of their floating addresses. */
+export const sharesConnections = 16;

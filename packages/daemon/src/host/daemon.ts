@@ -21,6 +21,7 @@ import {
   type CibRecord,
   type ClusterNode,
   type ClusterQuery,
+  type ConnectionEffect,
   fencingFormat,
   type NodeEffect,
   type NodeInput,
@@ -89,6 +90,7 @@ interface DaemonParts extends AgentHostParts {
   readonly kernelLocks: KernelLocks | undefined;
   readonly leases: Pick<LeaseGuardParts, 'directory' | 'program'>;
   readonly clientProber: { readonly do: (effect: ProbeEffect) => void };
+  readonly connections: { readonly do: (effect: ConnectionEffect) => void };
   /** Absent without packet sockets. The node is then given no addresses to guard. */
   readonly addressProber?: { readonly do: (effect: AddressEffect) => void } | undefined;
 }
@@ -346,6 +348,10 @@ export class Daemon {
       case 'checkService':
       case 'pingGateway':
         this.#parts.addressProber?.do(effect);
+        break;
+      case 'watchConnections':
+      case 'tickleConnections':
+        this.#parts.connections.do(effect);
         break;
       case 'readSockets':
       case 'probeService':

@@ -7,6 +7,8 @@ import { emptyCib } from '@systole/cib';
 import { defined, localTimeZone, SystoleError } from '@systole/kernel';
 import { kernelEvents } from '@systole/linux/native/kernel-events';
 import { nativeLaunch } from '@systole/linux/native/launch';
+import { netlinkDumps } from '@systole/linux/native/netlink-dump';
+import { rawTcpSockets } from '@systole/linux/native/raw-tcp';
 import { resetChildPriority } from '@systole/linux/native/realtime';
 import { bootToken } from '@systole/linux/processes/boot-token';
 import { readSecrets } from '@systole/linux/processes/secrets';
@@ -30,6 +32,8 @@ import { agentPlaces, agentStateDirectory, replicaPlaces, startAnnouncer } from 
 import { Answers } from '../host/answers/answers.ts';
 import { AvailabilityRecorder } from '../host/availability-recorder.ts';
 import { collect } from '../host/cluster-query/collector.ts';
+import { ConnectionWatcher } from '../host/connections/connection-watcher.ts';
+import { kernelConnections } from '../host/connections/kernel-connections.ts';
 import type { ConsolePeers } from '../host/console/console-peers.ts';
 import { fileDigestKey } from '../host/console/derived-secrets.ts';
 import { openConsolePeers } from '../host/console/open-console-peers.ts';
@@ -259,6 +263,13 @@ export async function startNode(
   const daemon = new Daemon({
     clientProber,
     addressProber,
+    connections: new ConnectionWatcher({
+      kernel: kernelConnections(await netlinkDumps()),
+      send: await rawTcpSockets(),
+      addressesOf: (resource) => addressProber.addressesOf(resource),
+      give: (input) => later.daemon?.give(input),
+      problem: (text) => log.warn({ event: 'address.problem' }, text),
+    }),
     node,
     clock: systemClock,
     log,

@@ -2,12 +2,12 @@
 import { randomBytes } from 'node:crypto';
 import { closeSync } from 'node:fs';
 import { callC, type Koffi, type Library } from './library.ts';
-import { declareSocketCalls, packetsMax, socketFlags, socketLevel } from './socket-calls.ts';
+import { declareSocketCalls, ipSocketAddress, packetsMax, socketFlags, socketLevel } from './socket-calls.ts';
 
 /** From <sys/socket.h>, <netinet/in.h>, RFC 792 and RFC 4443. */
 const families = {
-  4: { domain: 2, protocol: 1, request: 8, reply: 0, socketAddressBytes: 16, addressOffset: 4 },
-  6: { domain: 10, protocol: 58, request: 128, reply: 129, socketAddressBytes: 28, addressOffset: 8 },
+  4: { domain: 2, protocol: 1, request: 8, reply: 0 },
+  6: { domain: 10, protocol: 58, request: 128, reply: 129 },
 } as const;
 const rawSocket = 3 | socketFlags;
 const bindToDevice = 25;
@@ -39,9 +39,7 @@ function declarePing(c: Library, koffi: Koffi): SendPing {
     const token = randomBytes(12);
     const request = Buffer.from([family.request, 0, 0, 0, ...token]);
     request.writeUint16BE(checksum([...request]), 2); // the kernel replaces it for IPv6
-    const to = Buffer.alloc(family.socketAddressBytes);
-    to.writeUint16LE(family.domain);
-    to.set(address, family.addressOffset);
+    const to = ipSocketAddress(address);
     const fd = must(socket(family.domain, rawSocket, family.protocol), 'cannot open an ICMP socket');
     try {
       const name = Buffer.from(`${interfaceName}\0`);

@@ -28,3 +28,12 @@ export function declareSocketCalls(c: Library, koffi: Koffi): SocketCalls {
     },
   };
 }
+
+/** A `sockaddr_in` or `sockaddr_in6` without a port, for an address of 4 or 16 bytes. It begins with the family. */
+export function ipSocketAddress(address: Uint8Array): Buffer {
+  const [family, bytes, offset] = address.length === 4 ? [2, 16, 4] : [10, 28, 8];
+  const result = Buffer.alloc(bytes);
+  result.writeUint16LE(family);
+  result.set(address, offset);
+  return result;
+}

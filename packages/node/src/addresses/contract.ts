@@ -1,5 +1,6 @@
 /** What a node and its host exchange about floating addresses. The host knows their parameters, and sends the packets. */
 import type { AddressAction } from './address-guard.ts';
+import type { Connection } from './connection-list.ts';
 import type { AddressClaim } from './other-hosts.ts';
 
 export interface GuardedAddress {
@@ -10,6 +11,19 @@ export interface GuardedAddress {
   /** The router on the address's interface, as `ADDRESS%INTERFACE`. */
   readonly gateway?: string;
 }
+
+/** The connections of an address on this node. It is sent for the first scan, for each change, and after the watch has ended. */
+export interface ConnectionsObserved {
+  readonly type: 'connectionsObserved';
+  readonly resource: string;
+  readonly open: readonly Connection[];
+}
+
+export type ConnectionEffect =
+  /** Requests `connectionsObserved` for these resources only, with at most `limit` connections each. */
+  | { readonly type: 'watchConnections'; readonly resources: readonly string[]; readonly limit: number }
+  /** Makes the clients of these connections send a packet. */
+  | { readonly type: 'tickleConnections'; readonly resource: string; readonly connections: readonly Connection[] };
 
 export type AddressInput =
   /** The managed addresses that run on one node at a time. Replaces the previous list. */

@@ -27,7 +27,7 @@ import type { SettleRequest } from '@systole/procedures/prediction';
 import type { QuorumSettings } from '@systole/quorum';
 import type { RemoteLinkEffect, RemoteLinkInput } from '@systole/remote/remote-link';
 import type { FencingEvent, FencingRecords } from '@systole/stonith';
-import type { AddressEffect, AddressInput } from '../addresses/contract.ts';
+import type { AddressEffect, AddressInput, ConnectionEffect, ConnectionsObserved } from '../addresses/contract.ts';
 import type { GuardLeases, LeasesGuarded } from '../leases/contract.ts';
 import type { ProbeEffect, ProbeInput, ServiceReloaded } from '../probes/contract.ts';
 
@@ -66,6 +66,7 @@ export type NodeInput =
   | StraySuspected
   | RemoteLinkInput
   | AddressInput
+  | ConnectionsObserved
   | ProbeInput
   | LeasesGuarded
   | ServiceReloaded
@@ -194,6 +195,7 @@ export type NodeEffect =
   | WatchResource
   | KernelLocksEffect
   | AddressEffect
+  | ConnectionEffect
   | ProbeEffect
   | GuardLeases
   /** A member's query about this machine. Reply with `collected`. */

@@ -14,6 +14,7 @@ import {
 import { attributeChanges, type Controller, isActive, isPending, newestOf, nodeState } from '@systole/crm';
 import type { EngineStatus } from '@systole/messaging';
 import { type AddressAction, AddressGuard, type AddressSituation } from '../addresses/address-guard.ts';
+import type { Tenure } from '../addresses/connection-list.ts';
 import type { AddressInput, GuardedAddress } from '../addresses/contract.ts';
 import { GatewayWatch, isIsolated } from '../addresses/gateway-watch.ts';
 import type { Authority } from '../addresses/priority.ts';
@@ -33,6 +34,7 @@ interface AddressRouterParts {
   readonly status: () => EngineStatus;
   readonly nameOf: (id: number) => string;
   readonly isTwoNode: () => boolean;
+  readonly connections: { readonly update: (tenures: ReadonlyMap<string, Tenure>) => void };
 }
 
 export class AddressRouter {
@@ -96,9 +98,11 @@ export class AddressRouter {
   #step(heard?: AddressInput & { readonly type: 'addressClaimed' }): void {
     const now = this.#context.now();
     this.#authority = this.#currentAuthority();
+    const tenures = new Map<string, Tenure>();
     for (const address of this.#addresses) {
       const { resource, canProbe } = address;
       const situation = this.#situationOf(address, this.#authority);
+      tenures.set(resource, tenureIn(situation));
       const guard = this.#guards.get(resource) ?? new AddressGuard(situation, now);
       this.#guards.set(resource, guard);
       const before = guard.hold;
@@ -118,6 +122,7 @@ export class AddressRouter {
       }
     }
     this.#watch();
+    this.#parts.connections.update(tenures);
     const guardsAt = Math.min(...this.#guards.values().map((guard) => guard.wakeAt));
     const wakeAt = Math.min(guardsAt, this.#pingGateways(now), this.#publish(now));
     if (wakeAt === Infinity) this.#context.stopTimer(addressRouterId);
@@ -258,6 +263,11 @@ export class AddressRouter {
     this.#context.enqueue({ for: 'crm', input: { type: 'request', requestId: addressRouterId, request } });
     return Infinity;
   }
+}
+
+function tenureIn({ copy, isOnMember }: AddressSituation): Tenure {
+  if (copy === 'none') return 'none';
+  return copy === 'active' && !isOnMember ? 'sole' : 'shared';
 }
 
 const memberNodes = ({ configuration }: Cib): Cib['configuration']['nodes'] =>

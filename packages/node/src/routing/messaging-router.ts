@@ -210,6 +210,8 @@ export class MessagingRouter {
       if (fenced !== undefined) enqueue({ for: 'locks', input: fenced });
     } else if (to === 'locks') {
       enqueue({ for: 'locks', input: { type: 'delivered', from, message } });
+    } else if (to === 'connections') {
+      enqueue({ for: 'connections', input: { from, message } });
     } else if (to === 'keys') {
       enqueue({ for: 'keys', input: { type: 'delivered', from, message } });
     } else if (to === 'files') {

@@ -32,6 +32,7 @@ export type RoutedInput =
   | { readonly for: 'links'; readonly input: LinksInput }
   | { readonly for: 'keys'; readonly input: KeyInput }
   | { readonly for: 'network'; readonly input: NetworkInput }
+  | { readonly for: 'connections'; readonly input: { readonly from: string; readonly message: unknown } }
   /** Without an input, signals that the facts the lock manager depends on may have changed. */
   | { readonly for: 'locks'; readonly input?: LocksInput };
 

@@ -12,7 +12,7 @@
 import type { QueueUsage } from '@systole/kernel';
 import { type EngineInput, pendingBytes, pendingEntries } from '@systole/messaging';
 
-const destinations = ['crm', 'stonith', 'keys', 'files', 'gathering', 'locks'] as const;
+const destinations = ['crm', 'stonith', 'keys', 'files', 'gathering', 'locks', 'connections'] as const;
 
 export interface Envelope {
   readonly to: (typeof destinations)[number];

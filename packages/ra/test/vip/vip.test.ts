@@ -115,6 +115,36 @@ describe('stop', () => {
   });
 });
 
+describe('connections', () => {
+  /** The stand-in for `ss` records its filter, and the addresses that the node has at that time. */
+  function withSs(...[parameters, objects]: Parameters<typeof newMachine>): ReturnType<typeof newMachine> {
+    const machine = newMachine(parameters, objects);
+    machine.program('ss', 'echo "$4 with $(grep -c eth0 kernel)" >>resets');
+    machine.act('start');
+    return machine;
+  }
+
+  test("are reset once in a planned move, before the addresses go, except a real server's", () => {
+    const machine = withSs({ additional_ips: `${ipv6}/64 192.0.2.7@eth0` }, ['address lo 192.0.2.7/32']);
+    expect(['migrate_to', 'stop', 'stop'].map((action) => machine.act(action))).toEqual([success, success, success]);
+    expect(machine.read('resets')).toBe(
+      `( src ${ip}/32 or src [${ipv6}/128] or src 192.0.2.7/32 ) and not src 192.0.2.7/32 with 3\n`,
+    );
+  });
+
+  test.for(['stop', 'migrate_to start stop', 'migrate_to kill'])('are kept by %s', (actions) => {
+    const machine = withSs();
+    for (const action of actions.split(' ')) machine.act(action);
+    expect([machine.read('resets'), machine.kernel()]).toEqual(['', []]);
+  });
+
+  test.for(['exit 1', 'exec tail -f /dev/null'])('that cannot be reset (%s) do not keep the address', (script) => {
+    const machine = withSs();
+    machine.program('ss', script);
+    expect([machine.act('migrate_to').status, machine.act('stop').status, machine.kernel()]).toEqual([0, 0, []]);
+  });
+});
+
 describe('monitor', () => {
   test('restores a deleted address only if the daemon tracks it, and never in a probe', () => {
     const machine = newMachine();

@@ -54,6 +54,7 @@ import { oncePerPartition, withoutDuplicates, withoutStateless } from './resourc
 import { oneOperationPerResource } from './resources/s45-one-operation.ts';
 import { dampensAttributes, recoversDespiteAttributes } from './resources/s60-attributes.ts';
 import { addressFollowsService } from './resources/s73-hot-standby.ts';
+import { clientsAreTickled } from './resources/s120-connections.ts';
 import { clientsAreServed } from './resources/s75-clients.ts';
 import { restartsRoll } from './resources/s85-rolling-restarts.ts';
 import { volumeLaws } from './resources/s88-volumes.ts';
@@ -93,6 +94,7 @@ const lawsFor = (settings: ClusterSettings, engine: Engine): readonly Law[] => [
     ...restartsRoll(settings),
     ...clientsAreServed(settings),
   ]),
+  ...clientsAreTickled(settings),
   ...clientProbeLaws(settings),
   ...outageBudgets(settings),
   ...needsAreMet(settings),

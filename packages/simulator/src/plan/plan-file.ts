@@ -289,6 +289,7 @@ const settingsShape = Type.Object({
   ),
   selfHealing: flag,
   gateway: flag,
+  idleClients: flag,
   duplicatesByDefault: flag,
   lossDrill: flag,
   spellingSeed: Type.Optional(Type.Integer()),

@@ -107,6 +107,8 @@ export interface ClusterSettings {
   readonly selfHealing?: boolean;
   /** The network of the floating address has a gateway that answers pings. */
   readonly gateway?: boolean;
+  /** Clients keep connections to the floating address open. */
+  readonly idleClients?: boolean;
   /** After convergence, a node whose loss is predicted to be survived loses power (law L4). */
   readonly lossDrill?: boolean;
   /** Cluster options are written in several sets, under former names and in mixed letter case, as this seed decides. */

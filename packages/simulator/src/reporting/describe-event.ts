@@ -71,6 +71,8 @@ function describeEvent(event: WorldEvent, world: DescribedWorld): string | undef
       return event.operation === 'monitor' ? undefined : `  agent ${event.operation} of ${described(event)} begins`;
     case 'termAccepted':
       return `connection: accepts term ${event.term}`;
+    case 'connection':
+      return `  the connection ${event.connection} is ${event.what}`;
     case 'drbd':
       return `  drbd: ${event.text}`;
     case 'written':

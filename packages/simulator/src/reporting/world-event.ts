@@ -56,6 +56,13 @@ export type WorldEvent =
       readonly isEnabled: boolean;
       readonly isRunning: boolean;
     }
+  /** An idle client has connected to the floating address on this machine, or was tickled by it. */
+  | {
+      readonly type: 'connection';
+      readonly machine: number;
+      readonly connection: string;
+      readonly what: 'opened' | 'tickled';
+    }
   | { readonly type: 'drbd'; readonly machine: number; readonly text: string }
   /** The service with data has acknowledged a write. `found` is the last one that it read, and `rivals` could write too. */
   | {

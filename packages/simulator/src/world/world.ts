@@ -47,6 +47,7 @@ import { firstCopy, isCopy, isRemoteMachine, machineName } from './machines/mach
 import { CorosyncNetwork } from './network/corosync.ts';
 import { fastSeal } from './network/fast-seal.ts';
 import { arbiterAddress, Network } from './network/network.ts';
+import { ClientConnections } from './network/client-connections.ts';
 import { ServiceNetwork } from './network/service-network.ts';
 import { ServicePorts } from './network/service-ports.ts';
 import { Streams } from './network/streams.ts';
@@ -207,6 +208,14 @@ export class World {
       events,
       network,
       serviceNetwork,
+      connections:
+        address !== undefined && settings.idleClients === true
+          ? new ClientConnections({
+              events,
+              resource: address,
+              note: (machine, connection, what) => see({ type: 'connection', machine, connection, what }),
+            })
+          : undefined,
       ports,
       corosync,
       makeNode,

@@ -6,11 +6,12 @@ import type { SendPing } from '@systole/linux/native/ping-socket';
 import { errorText } from '@systole/linux/system/error-text';
 import type { AddressEffect, AddressInput } from '@systole/node';
 import { checkRemotely } from '@systole/ra/remote-check';
+import { hex } from './address-packets.ts';
 import type { PlacedAddress } from './announcement-file.ts';
 import { ClaimListener } from './claim-listener.ts';
 import { pingGateway } from './gateway-pinger.ts';
 import { gatewaysFor, readRouting } from './gateways.ts';
-import { Links } from './links.ts';
+import { bytesOf, Links } from './links.ts';
 import { testProbes } from './probe-test.ts';
 
 /** How often the sockets are read while the node waits for a claim. Well below its interval between probes. */
@@ -79,6 +80,11 @@ export class AddressProber {
     const isSame = (id: string): boolean => JSON.stringify(before.get(id)) === JSON.stringify(this.#addresses.get(id));
     this.#subscribe(isSame);
     this.#parts.give({ type: 'addresses', addresses: guarded });
+  }
+
+  /** In hexadecimal. */
+  addressesOf(resource: string): readonly string[] {
+    return this.#addresses.get(resource)?.placed.map(({ address }) => hex(bytesOf(address))) ?? [];
   }
 
   do(effect: AddressEffect): void {

@@ -40,6 +40,7 @@ import { addressOn, ConfigurationFile, fileOf, revisionOf } from '../machines/co
 import type { Machine } from '../machines/machine.ts';
 import type { CorosyncNetwork } from '../network/corosync.ts';
 import { type Address, arbiterAddress, type Datagram, hostOf, type Network, numberOf } from '../network/network.ts';
+import type { ClientConnections } from '../network/client-connections.ts';
 import type { ServiceNetwork } from '../network/service-network.ts';
 import type { ServicePorts } from '../network/service-ports.ts';
 import type { FenceDisks } from '../fencing/fence-disks.ts';
@@ -73,6 +74,7 @@ export interface DaemonsParts {
   readonly network: Network;
   /** Set if clients use a floating address. */
   readonly serviceNetwork: ServiceNetwork | undefined;
+  readonly connections: ClientConnections | undefined;
   readonly ports: ServicePorts;
   readonly makeNode: MakeNode;
   readonly schedule: (cib: Cib, at: Epoch) => ScheduleOutcome;
@@ -483,6 +485,10 @@ export class Daemons {
       case 'checkService':
       case 'pingGateway':
         this.#parts.serviceNetwork?.execute(machine.id, effect);
+        break;
+      case 'watchConnections':
+      case 'tickleConnections':
+        this.#parts.connections?.execute(machine.id, effect, (input) => machine.whenAwake(() => daemon.give(input)));
         break;
       case 'readSockets':
       case 'probeService':
