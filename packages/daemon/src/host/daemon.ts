@@ -49,6 +49,7 @@ import { Policy } from './policy/policy.ts';
 import type { InputNotStored, PolicySetup } from './policy/policy-protocol.ts';
 import { needsWarmUp } from './policy/warm-up.ts';
 import type { KernelLocks } from './locks/kernel-locks.ts';
+import type { AddressMonitors } from './resources/address-monitors.ts';
 import { AgentHost, type AgentHostParts, type AgentEvent, changesResource } from './resources/agent-host.ts';
 
 /** Delay between the last configuration change and warming up the policy engine, so that startup work comes first. */
@@ -91,6 +92,8 @@ interface DaemonParts extends AgentHostParts {
   readonly leases: Pick<LeaseGuardParts, 'directory' | 'program'>;
   readonly clientProber: { readonly do: (effect: ProbeEffect) => void };
   readonly connections: { readonly do: (effect: ConnectionEffect) => void };
+  /** Absent if the kernel does not report changes of addresses. */
+  readonly addressMonitors: AddressMonitors | undefined;
   /** Absent without packet sockets. The node is then given no addresses to guard. */
   readonly addressProber?: { readonly do: (effect: AddressEffect) => void } | undefined;
 }
@@ -149,7 +152,10 @@ export class Daemon {
       setup: parts.policy,
     });
     const onAgentEvent = (event: AgentEvent): void => {
-      if (event.type === 'processEnded') this.#alerts.delete(event.id);
+      if (event.type === 'processEnded') {
+        this.#alerts.delete(event.id);
+        parts.addressMonitors?.ended(event);
+      }
       this.give(event);
     };
     this.#agents = new AgentHost(parts, onAgentEvent, this.counters);
@@ -325,10 +331,13 @@ export class Daemon {
       case 'saveFencing':
         void this.#saveFencing(effect);
         break;
-      case 'startProcess':
+      case 'startProcess': {
         if (effect.owner === 'alerts') this.#alerts.add(effect.id);
-        this.#agents.start(effect, mayOutliveUs(effect));
+        const known = effect.owner === 'lrm' ? this.#parts.addressMonitors?.knownResult(effect) : undefined;
+        if (known === undefined) this.#agents.start(effect, mayOutliveUs(effect));
+        else this.give(known);
         break;
+      }
       case 'killProcess':
       case 'watchResource':
       case 'saveResource':
