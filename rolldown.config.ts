@@ -37,7 +37,6 @@ const entries = {
 const standalone = {
   'packages/machine/src/task': 'packages/machine/src/task.ts',
   'packages/ra/agents/command/read-environment': 'packages/ra/agents/command/read-environment.ts',
-  'packages/ra/agents/check/nfs-check': 'packages/ra/agents/check/nfs-check.ts',
   'packages/daemon/src/answers-process': 'packages/daemon/src/host/answers/answers-process.ts',
   'packages/daemon/src/watch-thread': 'packages/daemon/src/host/disk/watch-thread.ts',
   'packages/daemon/src/policy-worker': 'packages/daemon/src/host/policy/policy-worker.ts',

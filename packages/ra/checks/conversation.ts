@@ -1,11 +1,12 @@
 /** Checks that exchange messages over one connection: TCP, TLS, and protocols that begin with a greeting. */
 import { connect as connectTcp, type Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
+import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 import type { Check } from './check-line.ts';
 import { sharedLookup } from './lookup.ts';
 import { compilePattern } from './pattern.ts';
 import { timeoutReason } from './reasons.ts';
-import { bad, connectionFailure, good, tlsOptions, type CheckResult, type Target } from './result.ts';
+import { bad, connectionFailure, good, type CheckResult, type Target } from './result.ts';
+import { tlsOptions } from './tls.ts';
 
 /** An optional request, and the expected response. */
 interface Step {
@@ -101,22 +102,23 @@ const hasFinalLine = /(?:^|\n)(?!\d{3}-)[^\n]*\n/u;
 
 const alwaysTls = new Set(['imaps', 'pops', 'ldaps']);
 
-function open(check: Check, target: Target, isConnected: () => void): Socket {
-  const { from, tls } = check.options;
+function open(check: Check, target: Target, tls: ConnectionOptions | undefined, isConnected: () => void): Socket {
+  const { from } = check.options;
   const where = {
     host: target.host,
     port: target.port,
     lookup: sharedLookup,
     ...(from === undefined ? {} : { localAddress: from }),
   };
-  if (tls !== 'yes' && !alwaysTls.has(check.kind)) return connectTcp(where, isConnected);
-  return connectTls({ ...where, ...tlsOptions(check) }, isConnected);
+  if (tls === undefined) return connectTcp(where, isConnected);
+  return connectTls({ ...where, ...tls }, isConnected);
 }
 
 /** Runs the protocol's steps. If no response is expected, connecting is enough. */
-export function converse(check: Check, target: Target, watch?: (socket: Socket) => void): Promise<CheckResult> {
+export async function converse(check: Check, target: Target, watch?: (socket: Socket) => void): Promise<CheckResult> {
   const steps = dialogue(check);
-  return new Promise((resolve) => {
+  const tls = check.options['tls'] === 'yes' || alwaysTls.has(check.kind) ? await tlsOptions(check) : undefined;
+  return await new Promise((resolve) => {
     let step = 0;
     let received = '';
     const done = (result: CheckResult): void => {
@@ -135,7 +137,7 @@ export function converse(check: Check, target: Target, watch?: (socket: Socket) 
       }
     };
     const timer = setTimeout(() => done(bad(timeoutReason(check.timeoutMs))), check.timeoutMs);
-    const socket = open(check, target, advance);
+    const socket = open(check, target, tls, advance);
     watch?.(socket);
     socket.setEncoding('latin1');
     socket.on('error', (error) => done(bad(connectionFailure(error))));

@@ -4,13 +4,14 @@
  */
 import { createHash } from 'node:crypto';
 import { connect as connectTcp, isIP, type Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
+import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 import type { Check } from './check-line.ts';
 import { type Head, joinChunks, readHead } from './http-response.ts';
 import { sharedLookup } from './lookup.ts';
 import { compilePattern } from './pattern.ts';
 import { timeoutReason } from './reasons.ts';
-import { bad, connectionFailure, good, tlsOptions, type CheckResult, type Target } from './result.ts';
+import { bad, connectionFailure, good, type CheckResult, type Target } from './result.ts';
+import { tlsOptions } from './tls.ts';
 
 /** Any part of the response beyond this size is ignored. */
 const responseBytesMax = 16 * 1024 * 1024;
@@ -49,10 +50,13 @@ function requestOf(check: Check, { host: address, port }: Target, { userAgent = 
   return `${method.toUpperCase()} ${path} ${head}\r\n${close}${length}${login}\r\n`;
 }
 
-function open(check: Check, { host, port }: Target, receive: (text: string) => void): Socket {
+/** keepalived accepts servers that Node.js considers obsolete. */
+const keepalivedTls = { minVersion: 'TLSv1', ciphers: 'DEFAULT:@SECLEVEL=0' } as const;
+
+function open(check: Check, { host, port }: Target, tls: ConnectionOptions | undefined, receive: (text: string) => void): Socket {
   const { from: localAddress, host: name } = check.options;
   const where = { host, port, lookup: sharedLookup, ...(localAddress !== undefined && { localAddress }) };
-  if (check.kind === 'http') {
+  if (tls === undefined) {
     const callback = (size: number): boolean => {
       receive(buffer.toString('latin1', 0, size));
       return true;
@@ -60,16 +64,15 @@ function open(check: Check, { host, port }: Target, receive: (text: string) => v
     return connectTcp({ ...where, onread: { buffer, callback } });
   }
   const serverName = (name ?? host).replace(/:\d+$/u, '').replace(/^\[(.*)\]$/u, '$1');
-  const defaults = isKeepalived(check)
-    ? ({ minVersion: 'TLSv1', ciphers: 'DEFAULT:@SECLEVEL=0' } as const)
-    : isIP(name ?? host) === 0 && isIP(serverName) === 0 && { servername: serverName };
-  return connectTls({ ...where, ...defaults, ...tlsOptions(check) })
+  const defaults = !isKeepalived(check) && isIP(name ?? host) === 0 && isIP(serverName) === 0 && { servername: serverName };
+  return connectTls({ ...where, ...defaults, ...tls })
     .setEncoding('latin1')
     .on('data', receive);
 }
 
-export function checkHttp(check: Check, target: Target, client: HttpClient = {}): Promise<CheckResult> {
-  return new Promise((resolve) => {
+export async function checkHttp(check: Check, target: Target, client: HttpClient = {}): Promise<CheckResult> {
+  const tls = check.kind === 'http' ? undefined : await tlsOptions(check, isKeepalived(check) ? keepalivedTls : {});
+  return await new Promise((resolve) => {
     let received = '';
     let head: Head | undefined;
     let drainTimer: NodeJS.Timeout | undefined;
@@ -79,7 +82,7 @@ export function checkHttp(check: Check, target: Target, client: HttpClient = {})
       socket.destroy();
       resolve(result);
     };
-    const socket = open(check, target, (text) => {
+    const socket = open(check, target, tls, (text) => {
       if (received.length < responseBytesMax) received += text;
       head ??= readHead(received);
       if (head === undefined) return;

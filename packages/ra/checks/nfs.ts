@@ -1,6 +1,6 @@
 /** Asks an NFS server for the attributes of a directory, as a client does when it mounts it (RFC 7530, over RFC 5531). */
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { bad, type CheckResult, connectionFailure, good, type Target } from './result.ts';
 
@@ -88,8 +88,8 @@ async function ask({ host, port }: Target, call: Buffer, signal?: AbortSignal): 
 }
 
 /** Without a path, a refusal also passes, because the exports need not include this host. The caller limits the time. */
-export async function checkNfs(target: Target, path: string | undefined): Promise<CheckResult> {
-  const answer = await ask(target, request(path ?? '/', readSize));
+export async function checkNfs(target: Target, path: string | undefined, signal?: AbortSignal): Promise<CheckResult> {
+  const answer = await ask(target, request(path ?? '/', readSize), signal);
   if (typeof answer === 'object') return bad(answer.failure);
   if (answer === 'denied') return path === undefined ? good : bad('the NFS server denies access to this host');
   if (answer === 'unsupported') return bad('the server does not provide NFSv4');
@@ -104,17 +104,17 @@ export async function checkNfs(target: Target, path: string | undefined): Promis
  * host as a client, for which the next grace period would then wait.
  */
 export async function isInGracePeriod(target: Target, path: string | undefined, control: string): Promise<boolean> {
-  const inKernel = kernelGracePeriod(control);
+  const inKernel = await kernelGracePeriod(control);
   if (inKernel !== undefined || path === undefined) return inKernel === true;
   // A file system that is frozen for a snapshot may block the change, which must not fail the check.
   return (await ask(target, request(path, changeNothing), AbortSignal.timeout(graceProbeMs))) === graceStatus;
 }
 
 /** Undefined if the kernel's server is not running, or this container cannot see it. */
-function kernelGracePeriod(control: string): boolean | undefined {
-  const read = (name: string): string => readFileSync(`${control}/${name}`, 'utf8').trim();
+async function kernelGracePeriod(control: string): Promise<boolean | undefined> {
+  const read = async (name: string): Promise<string> => (await readFile(`${control}/${name}`, 'utf8')).trim();
   try {
-    return Number(read('threads')) > 0 ? read('v4_end_grace') === 'N' : undefined;
+    return Number(await read('threads')) > 0 ? (await read('v4_end_grace')) === 'N' : undefined;
   } catch (error) {
     if (['ENOENT', 'EACCES'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
     throw error;

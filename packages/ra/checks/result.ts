@@ -1,6 +1,4 @@
-/** The result and target of a health check, and its TLS options. */
-import { readFileSync } from 'node:fs';
-import type { Check } from './check-line.ts';
+/** The result and target of a health check. */
 
 export interface CheckResult {
   readonly ok: boolean;
@@ -22,19 +20,3 @@ export const connectionFailure = (error: Error): string =>
   error instanceof AggregateError
     ? (error.errors as readonly Error[]).map(({ message }) => message).join(', ')
     : error.message;
-
-/**
- * Certificates are not verified by default, because the check is about availability. The files are read for every
- * check, because certificates get renewed.
- */
-export function tlsOptions({ options }: Check): object {
-  const { sni, verify, ca, cert, key } = options;
-  const read = (path: string | undefined): Buffer | undefined => (path === undefined ? undefined : readFileSync(path));
-  return {
-    rejectUnauthorized: verify === 'yes',
-    ...(sni === undefined ? {} : { servername: sni }),
-    ca: read(ca),
-    cert: read(cert),
-    key: read(key),
-  };
-}

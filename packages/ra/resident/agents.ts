@@ -2,6 +2,7 @@
 import type { ResidentAgent, ResidentName } from '../src/resident.ts';
 
 const modules: Readonly<Record<ResidentName, () => Promise<{ readonly agent: ResidentAgent }>>> = {
+  'check-nfs': () => import('../agents/check/nfs-check.ts'),
   'health-check': () => import('../agents/check/resource-check.ts'),
 };
 

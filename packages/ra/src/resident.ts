@@ -55,6 +55,7 @@ interface ResidentProgram {
 
 /** `../resident/agents.ts` has the function for each name. */
 export const residentPrograms = {
+  'check-nfs': { program: 'checks/bin/check-nfs' },
   'health-check': { program: 'drivers/health-check' },
 } as const satisfies Readonly<Record<string, ResidentProgram>>;
 

@@ -1,20 +1,15 @@
-/** The program behind `check-nfs [PATH]`. */
+/** The built-in health check `check-nfs [PATH]`. */
 import { checkNfs, isInGracePeriod } from '../../checks/nfs.ts';
+import type { ResidentAgent } from '../../src/resident.ts';
 
 const degraded = 190;
+const server = { host: '127.0.0.1', port: 2049 };
 
-function report(exitCode: number, reason: string): void {
-  process.stdout.write(`${reason}\n`);
-  process.exitCode = exitCode;
-}
-
-async function run(): Promise<void> {
-  const [server, path] = [{ host: '127.0.0.1', port: 2049 }, process.argv[2]];
-  const { ok, reason } = await checkNfs(server, path);
-  if (!ok) report(1, reason);
+export const agent: ResidentAgent = async ({ args: [path], signal }) => {
+  const { ok, reason } = await checkNfs(server, path, signal);
+  if (!ok) return { code: 1, output: `${reason}\n` };
+  if (!(await isInGracePeriod(server, path, '/proc/fs/nfsd'))) return { code: 0 };
   // This must not be a failure: clients reclaim their locks through the address, which starts only after this check.
-  else if (await isInGracePeriod(server, path, '/proc/fs/nfsd'))
-    report(degraded, 'unavailable: new files cannot be opened until the NFS grace period ends, which needs no action');
-}
-
-void run();
+  const output = 'unavailable: new files cannot be opened until the NFS grace period ends, which needs no action\n';
+  return { code: degraded, output };
+};

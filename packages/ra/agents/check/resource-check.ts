@@ -18,6 +18,8 @@ import { type ActivitySample, isWorking, sampleActivity } from './activity.ts';
 const runningCodes: ReadonlySet<number> = new Set([0, 8, 190, 191]);
 /** How a command reports a problem that needs no recovery. The exit code alone is a failure, as every other one is. */
 const degradedReport = { code: 190, prefix: /^(?:degraded: |(?=unavailable: ))/u };
+/** A built-in check that is a resident agent. A shell would start Node.js for it. */
+const residentCommand = /^check-nfs(?: [\w./-]+)?$/u;
 /** The pause between attempts grows with the time waited, so a quick start is noticed quickly and a slow one is cheap. */
 const pauseMinMs = 50;
 const pauseMaxMs = 1000;
@@ -125,8 +127,10 @@ class ResourceCheck {
   async #checkCommand(timeoutMs: number): Promise<Attempt> {
     // As an argument, the command would be found by a check such as `pgrep -f NAME`.
     const environment = { _0: this.#job.target, SYSTOLE_PROMOTED: String(this.#job.isPromoted) };
+    const { target } = this.#job;
+    const argv = residentCommand.test(target) ? target.split(' ') : ['/bin/sh', '-c', 'eval "$_0"'];
     const beganMs = performance.now();
-    const result = await this.#call.run(['/bin/sh', '-c', 'eval "$_0"'], { timeoutMs, environment });
+    const result = await this.#call.run(argv, { timeoutMs, environment });
     // That says nothing about the service, unless earlier runs of the command are stuck.
     if (result.outcome.type === 'notStarted' && result.outcome.code !== 'EBUSY')
       throw new Error(result.outcome.message);

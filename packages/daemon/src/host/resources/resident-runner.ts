@@ -21,11 +21,12 @@ const unlimitedMs = 2 ** 31 - 1;
 const processVariables = /^(?:PATH|SYSTOLE_NODE|NODE_\w+|SSL_CERT_\w+|OPENSSL_\w+|RES_OPTIONS|LOCALDOMAIN|TZ)$/u;
 
 type Outcome = ProcessEnded['outcome'];
+type Process = Pick<ResidentProcess, 'isReady' | 'send' | 'kill' | 'close'>;
 
 interface ResidentRunnerParts {
   /** Where the `ra` package is installed. */
   readonly directory: string;
-  readonly openProcess: (environment: StartProcess['environment'], events: ResidentEvents) => ResidentProcess;
+  readonly openProcess: (environment: StartProcess['environment'], events: ResidentEvents) => Process;
   readonly start: (effect: StartProcess, changesResource: boolean, owner?: string) => void;
   readonly programs: Pick<ProcessRunner, 'kill' | 'expire'>;
   readonly ended: (result: ProcessEnded) => void;
@@ -67,7 +68,7 @@ export class ResidentRunner {
   readonly #calls = new Map<number, Call>();
   /** By process id, until they have exited. */
   readonly #programs = new Map<string, { readonly call: Call; readonly program: number }>();
-  #process: ResidentProcess | undefined;
+  #process: Process | undefined;
   #count = 0;
 
   constructor(parts: ResidentRunnerParts) {
@@ -148,7 +149,7 @@ export class ResidentRunner {
     if (this.#process.isReady) this.#dispatch(call);
   }
 
-  #open(environment: StartProcess['environment']): ResidentProcess {
+  #open(environment: StartProcess['environment']): Process {
     const shared = Object.entries(environment).filter(([name]) => processVariables.test(name));
     return this.#parts.openProcess(Object.fromEntries(shared), {
       ready: () => {
