@@ -40,6 +40,7 @@ import {
 import { timeoutIn } from '@systole/ra/health-check-reasons';
 import { killCommand } from './kill-command.ts';
 import { LrmContext } from './lrm-context.ts';
+import { delayToNextRun } from './next-run.ts';
 import type { Execute, Forget, LrmEffect, LrmInput, LrmOptions, Restore, StraySuspected } from './contract.ts';
 import { Descriptions, readsDescription } from './descriptions.ts';
 import { markedAsFailed, cancelled, type RunOutcome, withoutRun } from './run-outcome.ts';
@@ -556,7 +557,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
       const description = this.#descriptions.of(request.agent);
       report(this.#context, { state, current, outcome, description, changedAt, isTolerated, checkFailures });
     }
-    const delayMs = isTolerated ? verdict.pauseMs : request.intervalMs;
+    const delayMs = isTolerated ? verdict.pauseMs : delayToNextRun(this.#context.now, request.intervalMs);
     this.#context.emit({ type: 'startTimer', id: intervalTimer(state, key), delayMs });
   }
 

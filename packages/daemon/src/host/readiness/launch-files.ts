@@ -82,12 +82,15 @@ export class LaunchFileWatch {
     const volumes = mountedDirectories(services);
     const missing: MissingSoftware[] = [];
     const releaseLinks: { readonly path: string; readonly target: string }[] = [];
+    // Many services share an interpreter or a directory.
+    const located = new Map<string, ReturnType<Locate>>();
+    const locate: Locate = (path) => located.getOrInsertComputed(path, this.#locate);
     for (const service of services)
       for (const { paths, isOfRelease, user } of launchFilesOf(service, units)) {
         // A look at other storage could hang, or make its unmount fail.
         if (paths.some((path) => this.#isOnRoot.get(path) === false || volumes.some((one) => isWithin(path, one))))
           continue;
-        const found = await this.#firstExisting(paths);
+        const found = await firstExisting(paths, locate);
         if (found === undefined) {
           const what = paths.find((path) => this.#isOnRoot.has(path));
           if (what === undefined) continue;
@@ -103,12 +106,12 @@ export class LaunchFileWatch {
       }
     return { missing, releaseLinks };
   }
+}
 
-  async #firstExisting(paths: readonly string[]): Promise<(Location & { readonly path: string }) | undefined> {
-    for (const path of paths) {
-      const found = await this.#locate(path);
-      if (found !== undefined) return { path, ...found };
-    }
-    return undefined;
+async function firstExisting(paths: readonly string[], locate: Locate): Promise<(Location & { readonly path: string }) | undefined> {
+  for (const path of paths) {
+    const found = await locate(path);
+    if (found !== undefined) return { path, ...found };
   }
+  return undefined;
 }
