@@ -1,4 +1,5 @@
-/** Health checks under the executors that are not cluster members. */
+/** Health checks under the executors that are not cluster members, and with faults of the process that runs them. */
+import { statSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
 import { nginxImage as web, Podman } from '../lab/podman.ts';
@@ -54,3 +55,38 @@ describe('a failed health check restarts a service', skipIf(tooSlow, notHere), (
     await expect.poll(() => statusOf(lab), patiently).toMatch(recovered);
   });
 });
+
+test(
+  'faults of the resident process and of the daemon do not fail a checked service',
+  skipIf(tooSlow, notHere),
+  async () => {
+    await using cluster = await openCluster('property fencing-enabled=false', { nodes: ['n1'] });
+    const { lab } = cluster;
+    const checks = `${lab.folder}/checks`;
+    const text = `primitive app ocf:systole:dummy op monitor interval=1s meta health-check="echo >>${checks}; sleep 1"`;
+    await lab.systole('n1', '--wait', 'configure', 'load', 'update', await lab.file('app.crm', text));
+    const node = await cluster.runsOn('app');
+    const machine = lab.machine(node);
+    const resident = async (): Promise<string> => (await machine.run('pgrep', '-x', 'systole-agents')).trim();
+    /** Returns just after a check has begun. */
+    const nextChecks = async (count: number): Promise<void> => {
+      const { size } = statSync(checks);
+      await expect.poll(() => statSync(checks).size, { timeout: 90_000 }).toBeGreaterThanOrEqual(size + count);
+    };
+    const pids = new Set<string>();
+    for (const fault of ['-KILL', '-STOP', 'daemon']) {
+      await nextChecks(2);
+      const pid = await resident();
+      pids.add(pid);
+      await machine.run('kill', fault === 'daemon' ? '-STOP' : fault, pid);
+      if (fault !== 'daemon') continue;
+      await lab.signalDaemon(node, 'KILL');
+      await lab.daemon(node).ended;
+      await lab.startDaemon(node);
+    }
+    await nextChecks(2);
+    expect(await resident()).toMatch(/^\d+$/u);
+    expect(pids.add(await resident()).size).toBe(4);
+    expect(await statusOf(lab)).not.toMatch(/fail|degraded/iu);
+  },
+);

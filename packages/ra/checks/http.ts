@@ -53,7 +53,12 @@ function requestOf(check: Check, { host: address, port }: Target, { userAgent = 
 /** keepalived accepts servers that Node.js considers obsolete. */
 const keepalivedTls = { minVersion: 'TLSv1', ciphers: 'DEFAULT:@SECLEVEL=0' } as const;
 
-function open(check: Check, { host, port }: Target, tls: ConnectionOptions | undefined, receive: (text: string) => void): Socket {
+function open(
+  check: Check,
+  { host, port }: Target,
+  tls: ConnectionOptions | undefined,
+  receive: (text: string) => void,
+): Socket {
   const { from: localAddress, host: name } = check.options;
   const where = { host, port, lookup: sharedLookup, ...(localAddress !== undefined && { localAddress }) };
   if (tls === undefined) {
@@ -64,7 +69,9 @@ function open(check: Check, { host, port }: Target, tls: ConnectionOptions | und
     return connectTcp({ ...where, onread: { buffer, callback } });
   }
   const serverName = (name ?? host).replace(/:\d+$/u, '').replace(/^\[(.*)\]$/u, '$1');
-  const defaults = !isKeepalived(check) && isIP(name ?? host) === 0 && isIP(serverName) === 0 && { servername: serverName };
+  const defaults = !isKeepalived(check) &&
+    isIP(name ?? host) === 0 &&
+    isIP(serverName) === 0 && { servername: serverName };
   return connectTls({ ...where, ...defaults, ...tls })
     .setEncoding('latin1')
     .on('data', receive);

@@ -18,10 +18,16 @@ const read = async (path: string | undefined): Promise<string | undefined> =>
  * Certificates are not verified by default, because the check is about availability. The files are read for every
  * check, because certificates get renewed. @throws if they cannot be read within the check's timeout.
  */
-export async function tlsOptions({ options, timeoutMs }: Check, protocol: SecureContextOptions = {}): Promise<ConnectionOptions> {
+export async function tlsOptions(
+  { options, timeoutMs }: Check,
+  protocol: SecureContextOptions = {},
+): Promise<ConnectionOptions> {
   const { sni, verify } = options;
   const { promise: late, reject } = Promise.withResolvers<never>();
-  const timer = setTimeout(() => reject(new Error('reading the certificates does not finish; check the storage')), timeoutMs);
+  const timer = setTimeout(
+    () => reject(new Error('reading the certificates does not finish; check the storage')),
+    timeoutMs,
+  );
   const files = Promise.all([read(options['ca']), read(options['cert']), read(options['key'])]);
   const [ca, cert, key] = await Promise.race([files, late]).finally(() => clearTimeout(timer));
   const settings = { ...protocol, ca, cert, key };

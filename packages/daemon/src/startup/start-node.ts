@@ -246,7 +246,12 @@ export async function startNode(
     { node, timeZone, wall: () => systemClock.wall(), events: history.events, problem: availabilityProblem },
     availabilityFile,
   );
-  const socketFinder = new SocketFinder({ cib: member.cib, now: systemClock.now, agentState: places.agentState ?? '' });
+  const socketFinder = new SocketFinder({
+    cib: member.cib,
+    now: systemClock.now,
+    agentState: places.agentState ?? '',
+    unitDirectories: places.systemdUnits,
+  });
   const surveyor = new ServiceSurveyor(node.self, places, socketFinder);
   const clientProber = new ClientProber({
     sockets: socketFinder,

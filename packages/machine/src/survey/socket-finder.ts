@@ -5,11 +5,12 @@
 import { open } from 'node:fs/promises';
 import { type Cib, type Configuration, type ServiceSocket, servicesOfConfiguration } from '@systole/cib';
 import { isCommandAgent, isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
+import { type Units, withTriggered } from '@systole/diagnostics/findings/unit-facts';
 import { ignoreCodes } from '@systole/kernel';
 import { runFile } from '../system/run-file.ts';
 import { inspectionMs } from '../system/systemctl.ts';
 import { type ConfiguredService, configuredServices } from '../units/configured-services.ts';
-import { unitsOfService } from './installation.ts';
+import { UnitWatch } from '../units/units.ts';
 import { processesByGroup, processesOfSession, resourceOfProcess } from './local-state.ts';
 
 /** Higher UDP ports are chosen by the kernel for outgoing requests, such as a resolver's. */
@@ -65,21 +66,25 @@ interface Scan {
   /** Undefined without `ss`. */
   sockets?: Promise<readonly OwnedSocket[] | undefined>;
   groups?: ReturnType<typeof processesByGroup>;
+  units?: Promise<Units>;
 }
 
 interface SocketFinderParts {
   readonly cib: () => Cib;
   readonly now: () => number;
   readonly agentState: string;
+  readonly unitDirectories: readonly string[];
 }
 
 export class SocketFinder {
   readonly #parts: SocketFinderParts;
+  readonly #units: UnitWatch;
   #scan: Scan | undefined;
   #current: Promise<Scan> | undefined;
 
   constructor(parts: SocketFinderParts) {
     this.#parts = parts;
+    this.#units = new UnitWatch(parts.unitDirectories);
   }
 
   /** Undefined unless the processes of all its servers can be identified. @throws if a program that it needs fails. */
@@ -125,6 +130,12 @@ export class SocketFinder {
       .map(({ protocol, address, port }) => ({ protocol, address, port }));
   }
 
+  /** One query covers all services, and is not repeated whenever one of them opens a socket. */
+  #readUnits(): Promise<Units> {
+    const names = configuredServices(this.#parts.cib().configuration).flatMap(({ agent }) => ownUnit(agent) ?? []);
+    return this.#units.read(names, this.#parts.now());
+  }
+
   async #processesOf({ id, agent }: ConfiguredService, scan: Scan): Promise<readonly number[]> {
     // The ports of containers belong to their engine, or to NAT rules.
     if (isComposeAgent(agent)) return [];
@@ -132,7 +143,7 @@ export class SocketFinder {
     const groups = await (scan.groups ??= processesByGroup());
     const unit = ownUnit(agent);
     if (unit !== undefined) {
-      const units = groups.has('init.scope') ? await unitsOfService(unit, inspectionMs) : [];
+      const units = groups.has('init.scope') ? withTriggered(unit, await (scan.units ??= this.#readUnits())) : [];
       return units.flatMap((one) => groups.get(one) ?? []);
     }
     const pids: number[] = [];

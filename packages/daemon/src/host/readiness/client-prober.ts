@@ -28,6 +28,7 @@ export class ClientProber {
   /** The steps that have failed the last time, so that a lasting problem is logged once. */
   readonly #failing = new Set<string>();
   #addresses: readonly string[] | undefined;
+  readonly #nodeAddresses = new Map<string, string | undefined>();
 
   constructor(parts: ClientProberParts) {
     this.#parts = parts;
@@ -42,7 +43,7 @@ export class ClientProber {
     const addresses = (await this.#attempt('addresses', service, () => this.#localAddresses())) ?? [];
     if (effect.type === 'readSockets') {
       const sockets = await this.#attempt('sockets', service, () => this.#parts.sockets.socketsOf(service));
-      const nodeAddress = this.#parts.addressOf(effect.node);
+      const nodeAddress = this.#addressOf(effect.node);
       return { type: 'socketsRead', service, id, addresses, ...defined({ sockets, nodeAddress }) };
     }
     const probeAll = () => Promise.all(effect.targets.map((one) => this.#inTurn(() => this.#probe(one, addresses))));
@@ -71,6 +72,12 @@ export class ClientProber {
     return this.#addresses;
   }
 
+  /** Looked up once for all effects of a turn, because that lists the interfaces too. */
+  #addressOf(node: string): string | undefined {
+    if (this.#nodeAddresses.size === 0) setImmediate(() => this.#nodeAddresses.clear());
+    return this.#nodeAddresses.getOrInsertComputed(node, this.#parts.addressOf);
+  }
+
   async #inTurn(probe: () => Promise<ProbeOutcome>): Promise<ProbeOutcome> {
     if (this.#running < socketsMax) this.#running += 1;
     else await new Promise<void>((resolve) => void this.#waiting.push(resolve));
@@ -84,7 +91,7 @@ export class ClientProber {
   }
 
   async #probe({ node, address, port, check }: ProbeTarget, local: readonly string[]): Promise<ProbeOutcome> {
-    const host = address ?? this.#parts.addressOf(node) ?? '';
+    const host = address ?? this.#addressOf(node) ?? '';
     const family = isIP(host);
     // With a local copy of the floating address, as on a load balancer's real server, the probe would not leave this machine.
     const isLocal = address !== undefined && local.some((one) => canonicalHost(one) === canonicalHost(address));

@@ -108,7 +108,10 @@ export class LaunchFileWatch {
   }
 }
 
-async function firstExisting(paths: readonly string[], locate: Locate): Promise<(Location & { readonly path: string }) | undefined> {
+async function firstExisting(
+  paths: readonly string[],
+  locate: Locate,
+): Promise<(Location & { readonly path: string }) | undefined> {
   for (const path of paths) {
     const found = await locate(path);
     if (found !== undefined) return { path, ...found };

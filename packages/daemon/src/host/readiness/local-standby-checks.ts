@@ -35,6 +35,7 @@ export class LocalStandbyChecks {
   readonly #runner: ProcessRunner;
   readonly #onEnded = new Map<string, (ended: ProcessEnded) => void>();
   #commands = 0;
+  #listed: { readonly cib: Cib; readonly checks: readonly ConfiguredCheck[] } | undefined;
   #latest: StandbyReport | undefined;
   #digests: DigestCache = new Map();
   #running: Promise<unknown> = Promise.resolve();
@@ -70,12 +71,21 @@ export class LocalStandbyChecks {
 
   /** Runs the commands of these primitives now, even if they are running here, and describes the failures. Undefined if they have none. */
   async commandFailures(ids: readonly string[]): Promise<readonly string[] | undefined> {
-    const { self, cib, present } = this.#parts;
-    const own = checksOn(self, cib(), present()).filter(({ primitives }) => primitives.some((id) => ids.includes(id)));
+    const own = this.#recentChecks().filter(({ primitives }) => primitives.some((id) => ids.includes(id)));
     const failures: (string | undefined)[] = [];
     for (const command of new Set(own.flatMap((one) => one.command ?? [])))
       failures.push(await this.#failureOf(command));
     return failures.length === 0 ? undefined : failures.filter((text) => text !== undefined);
+  }
+
+  /** Listing the checks reads the whole cluster's state, and a caller may ask about every service in a row. */
+  #recentChecks(): readonly ConfiguredCheck[] {
+    const { self, cib, present } = this.#parts;
+    if (this.#listed?.cib !== cib()) {
+      this.#listed = { cib: cib(), checks: checksOn(self, cib(), present()) };
+      setImmediate(() => (this.#listed = undefined));
+    }
+    return this.#listed.checks;
   }
 
   async #round(): Promise<StandbyReport> {

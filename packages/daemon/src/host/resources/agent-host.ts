@@ -60,7 +60,7 @@ export type AgentEvent = ProcessEnded | ProcessGone | SecretsRead | Hint;
 const environmentTimeoutMs = 1000;
 
 /** The resident process is recorded like an agent, so that the next run kills it if it has hung. */
-const residentId = 'lrm/resident';
+const residentId = (pid: number): string => `lrm/resident/${pid}`;
 
 const runPrefix = 'host/';
 const runLimits = { killAfterMs: 1000, outputLimitBytes: 4096 } as const;
@@ -123,8 +123,9 @@ export class AgentHost {
             log,
             program: `${dirname(helpers)}/resident/run`,
             environment,
-            started: (pid) => this.#note({ process: residentId }, () => previousRun.processStarted(residentId, pid)),
-            exited: () => previousRun.processEnded(residentId),
+            started: (pid) =>
+              this.#note({ process: residentId(pid) }, () => previousRun.processStarted(residentId(pid), pid)),
+            exited: (pid) => previousRun.processEnded(residentId(pid)),
           },
           events,
         ),

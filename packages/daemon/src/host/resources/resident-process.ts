@@ -33,7 +33,7 @@ interface ResidentProcessParts {
   readonly program: string;
   readonly environment: Readonly<Record<string, string>>;
   readonly started: (pid: number) => void;
-  readonly exited: () => void;
+  readonly exited: (pid: number) => void;
 }
 
 export class ResidentProcess {
@@ -149,6 +149,6 @@ export class ResidentProcess {
     this.#state = 'over';
     this.#pingTimer.clear();
     this.#input?.destroy();
-    this.#parts.exited();
+    if (this.#pid !== undefined) this.#parts.exited(this.#pid);
   }
 }

@@ -45,7 +45,8 @@ function begin(operation: string, more: Partial<StartProcess> = {}) {
     id,
     program,
     events,
-    run: (argv = ['/bin/sleep']) => events().message({ type: 'run', call: 1, program: 1, argv, environment: { B: '2' } }),
+    run: (argv = ['/bin/sleep']) =>
+      events().message({ type: 'run', call: 1, program: 1, argv, environment: { B: '2' } }),
     answer: (code: number, call = 1) => events().message({ type: 'answer', call, code }),
     endProgram: (how: Partial<ProcessEnded> = {}) =>
       runner.programEnded({

@@ -192,7 +192,7 @@ test('the next daemon finds the process and the programs of a start, and a clean
   await hangingChild();
   expect(new PreviousRun(work).read().survivors.toSorted()).toEqual([
     expect.stringMatching(/^lrm\/[\d.]+\/web\d+\/start$/u),
-    'lrm/resident',
+    `lrm/resident/${residents()[0]}`,
   ]);
   host.do({ type: 'killProcess', id: ended.id, signal: 'SIGKILL' });
   await ended;
