@@ -53,5 +53,5 @@ test("the shell's secret arguments are not in the process table, and it still re
 test('shebang lines and shell scripts end the options of Node.js with --', () => {
   expect(linesWith('^#!.*\\bnode\\b').filter((line) => !line.endsWith(' --'))).toEqual([]);
   const calls = linesWith('("\\$node"|"\\$\\{SYSTOLE_NODE:-node\\}") ("\\$(program|here|checker|reader)|--)');
-  expect(calls.filter((line) => !/node\}?" --(?: |version)/.test(line))).toEqual([]);
+  expect(calls.filter((line) => !/node\}?"(?: --[\w=-]+)* --(?: |version)/.test(line))).toEqual([]);
 });

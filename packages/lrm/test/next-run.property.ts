@@ -1,5 +1,5 @@
 import { instant } from '@systole/kernel';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { delayToNextRun } from '../src/next-run.ts';
 
