@@ -14,6 +14,7 @@ import { saveShadow } from '../history/transition.ts';
 import { importOptions } from '../../options/configure.ts';
 import { extractOptions } from '../../shell/command-options.ts';
 import { ignoredText, replacementOf } from '@systole/language/draft/agent-state';
+import { withDataRecords } from '@systole/language/draft/data-records';
 import { keptText, withProtections } from '@systole/language/draft/protections';
 import { fromConfiguration, toConfiguration } from '@systole/language/model/items';
 
@@ -93,7 +94,7 @@ export async function configurationAfter(context: Context, cib: Cib, isAdopted =
   const whole = { ...configuration, nodes };
   const merged = isAdopted ? undefined : replacementOf(live.configuration, whole);
   for (const what of merged?.ignored ?? []) context.remark(ignoredText(what));
-  const after: Cib = { ...live, configuration: merged?.configuration ?? whole };
+  const after: Cib = { ...live, configuration: merged?.configuration ?? withDataRecords(live.configuration, whole) };
   return (await agreeToConnections(context, live.configuration, after.configuration))
     ? { live, cib: after }
     : undefined;
