@@ -27,6 +27,7 @@ const cases: readonly (readonly [readonly string[], string, string])[] = [
   [[declared], '', 'accepted'],
   [[wiki('data-mounts=/a:/b')], wiki('data-mounts=/a'), 'needs force'],
   [[wiki('data-mounts=/a')], wiki('data-mounts=/a:/b'), 'accepted'],
+  [[wiki('data-mounts=/a')], found, 'needs force'],
   [[wiki('data-node=n2 data-mounts=/a')], found, 'needs force'],
   [[wiki('data-node=n2 data-mounts=/a')], wiki(), 'refused'],
   [[`${address}; ${wiki()}; group site vip wiki meta data-node=n2`], `${address}; ${found}`, 'accepted'],
