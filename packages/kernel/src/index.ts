@@ -29,6 +29,7 @@ export * from './ports.ts';
 export * from './printable.ts';
 export * from './random.ts';
 export * from './report-codes.ts';
+export * from './resource-units.ts';
 export * from './result.ts';
 export * from './shell-quote.ts';
 export * from './step-context.ts';

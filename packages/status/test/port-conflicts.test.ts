@@ -34,6 +34,7 @@ test.each([
   ['0.0.0.0:8080', 'certbot.service', false],
   ['0.0.0.0:80', 'nginx.service', false],
   ['0.0.0.0:80', 'systole-resources.service', false],
+  ['0.0.0.0:80', 'systole-command-shop-1234.scope', false],
 ])('%s of %s conflicts with 10.0.0.100:80: %s', (socket, holder, isConflict) => {
   const needed = [{ resource: 'web', address: '10.0.0.100', port: 80 }];
   expect(portFacts(parseListeners(listening(socket, holder)), owners, needed).portConflicts).toEqual(

@@ -10,10 +10,10 @@ import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import process from 'node:process';
 import { promisify } from 'node:util';
+import { resourcesUnit as unit } from '@systole/kernel';
 import { errorText } from '../system/error-text.ts';
 import { statOf } from './process-stat.ts';
 
-const unit = 'systole-resources.service';
 const hierarchy = '/sys/fs/cgroup';
 const systemdTimeoutMs = 30_000;
 /** An agent that keeps forking is followed for this many rounds. Its exit starts another sweep. */

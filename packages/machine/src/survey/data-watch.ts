@@ -2,6 +2,7 @@
 import process from 'node:process';
 import type { Configuration, ResourceHistory } from '@systole/cib';
 import { isCommandAgent, isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
+import { resourcesUnit } from '@systole/kernel';
 import { type AgentPlaces, exitCode } from '@systole/ra';
 import {
   type DataDirectory,
@@ -32,8 +33,6 @@ import { withProcessClues } from './process-clues.ts';
 const rescanMs = { first: 5000, max: 300_000 };
 /** Keeps the published attribute small. */
 const directoriesMax = 8;
-/** The services that agents start directly. */
-const resourcesUnit = 'systole-resources.service';
 /** The parameters in which database agents name their data directory. */
 const dataParameters = ['datadir', 'pgdata'];
 

@@ -6,7 +6,7 @@ import { open } from 'node:fs/promises';
 import { type Cib, type Configuration, type ServiceSocket, servicesOfConfiguration } from '@systole/cib';
 import { isCommandAgent, isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
 import { type Units, withTriggered } from '@systole/diagnostics/findings/unit-facts';
-import { ignoreCodes } from '@systole/kernel';
+import { ignoreCodes, resourcesUnit } from '@systole/kernel';
 import { runFile } from '../system/run-file.ts';
 import { inspectionMs } from '../system/systemctl.ts';
 import { type ConfiguredService, configuredServices } from '../units/configured-services.ts';
@@ -17,8 +17,6 @@ import { processesByGroup, processesOfSession, resourceOfProcess } from './local
 const fixedPortMax = 32_767;
 /** A process may join or leave a service without any socket changing. */
 const ownersValidMs = 300_000;
-/** The services that agents start directly. */
-const resourcesUnit = 'systole-resources.service';
 const chunkBytes = 16_384;
 
 interface OwnedSocket extends ServiceSocket {

@@ -1,4 +1,5 @@
 /** Finds the processes on a standby that listen on a port which a service needs, and would make its start fail there. */
+import { isResourceUnit } from '@systole/kernel';
 
 /** A listening TCP socket. */
 export interface Listener {
@@ -33,8 +34,6 @@ interface Owner {
 
 /** Higher ports are chosen by the kernel, and differ at every start. */
 const fixedPortMax = 32_767;
-/** The services that agents start directly. */
-const resourcesUnit = 'systole-resources.service';
 
 /** Reads the output of `ss -Hltn --cgroup`. A socket without a known cgroup is left out. */
 export const parseListeners = (output: string): readonly Listener[] =>
@@ -63,7 +62,7 @@ export function portFacts(
     const owner = owners.find(({ unit }) => groups.includes(unit)) ?? (command && { ...command, isSingle: true });
     if (owner?.isSingle === true && port <= fixedPortMax)
       ports.set(`${port} ${address}`, { resource: owner.resource, address, port });
-    if (owner !== undefined || groups.includes(resourcesUnit)) continue;
+    if (owner !== undefined || groups.some(isResourceUnit)) continue;
     const holder = groups.findLast((name) => /\.(?:service|scope|socket)$/.test(name)) ?? 'no unit';
     for (const { resource, ...wanted } of needed)
       if (wanted.port === port && (covers(address, wanted.address) || covers(wanted.address, address)))

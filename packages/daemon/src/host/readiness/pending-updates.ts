@@ -11,15 +11,13 @@ import {
   type MachineFiles,
   runsReplacedCode,
 } from '@systole/procedures/reboot/pending-restart';
-import { printable } from '@systole/kernel';
+import { isResourceUnit, printable, resourcesUnit } from '@systole/kernel';
 import { statOf } from '@systole/linux/processes/process-stat';
 import { replaceFile } from '@systole/linux/system/replace-file';
 import type { Readiness } from '@systole/status/resilience/readiness';
 
 /** Reading all processes is expensive, so it is done after one of these has changed, and otherwise rarely. */
 const packageDatabases = ['/var/lib/dpkg/status', '/var/lib/rpm/rpmdb.sqlite', '/etc/ld.so.cache'];
-/** The services that agents start directly. */
-const resourcesUnit = 'systole-resources.service';
 const daemonUnit = 'systoled.service';
 const rescanMs = 600_000;
 /** While a restart is pending. */
@@ -80,7 +78,9 @@ async function outdatedAmong(units: readonly string[]): Promise<readonly string[
   const outdated = new Set<string>();
   if (await isDaemonRestartRequired(files, process.pid)) outdated.add(daemonUnit);
   for (const pid of (await readdir('/proc')).filter((name) => /^\d+$/.test(name))) {
-    const groups = (await read(pid, 'cgroup')).split(/[/\n]/);
+    const groups = (await read(pid, 'cgroup'))
+      .split(/[/\n]/)
+      .map((name) => (isResourceUnit(name) ? resourcesUnit : name));
     const unit = units.find((name) => name !== daemonUnit && !outdated.has(name) && groups.includes(name));
     // This process only keeps the unit's cgroup alive, and no restart of a service replaces it.
     if (unit === resourcesUnit && isPlaceholder(await read(pid, 'cmdline'))) continue;
