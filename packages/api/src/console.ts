@@ -120,8 +120,8 @@ export interface ConsoleStatus extends StatusReport {
   readonly services: readonly ServiceRow[];
   readonly troubles: readonly StatusFinding[];
   readonly incidents: readonly Incident[];
-  /** The deploy that is running, or has ended in the last few seconds. */
-  readonly deploy?: DeployProgress;
+  /** The deploys that are running, or have ended in the last few seconds. */
+  readonly deploys?: readonly DeployProgress[];
 }
 
 export interface DeployProgress {

@@ -109,8 +109,12 @@ export interface StatusReport {
   readonly impairedStandbys?: readonly ImpairedStandby[];
   /** The verdicts of the client probes. Absent if there are none. */
   readonly reachability?: readonly ReachabilityRow[];
-  /** The disruptive procedure that has the cluster-wide turn, such as the removal of a node. */
+  /** A disruptive procedure that is in progress, such as the removal of a node. */
   readonly procedure?: Procedure;
+  /** The other procedures that are in progress, by run id. They change unrelated services. */
+  readonly concurrent?: Readonly<Record<string, Procedure>>;
+  /** Procedures of unrelated services need not take turns, because all members are online and support that. */
+  readonly mayRunProceduresConcurrently?: boolean;
   /** Why configuration changes cannot be committed at the moment. Absent if they can. */
   readonly changesRefused?: string;
   /** The multi-site state as seen by the reporting node. Absent if no other sites are configured. */

@@ -158,15 +158,7 @@ export { escapeXml, type Output as XmlOutput, writeXml } from './xml/writer.ts';
 export { checkXPath, selectNodes } from './xml/xpath.ts';
 export { clusterStopAttribute, requestsClusterStop } from './configuration/cluster-stop.ts';
 export type { Procedure } from './model/status.ts';
-export {
-  claimTurn,
-  describeProcedure,
-  hasEnded,
-  isServiceProcedure,
-  type TurnClaim,
-  withoutInput,
-  withProcedure,
-} from './changes/turn.ts';
+export * from './changes/turn.ts';
 export { leftRunning, mayLeaveServices, mayStillRun } from './configuration/may-still-run.ts';
 export { copiedMachineAttribute } from './configuration/copied-machine.ts';
 export { unmetChecks } from './configuration/check-results.ts';

@@ -171,7 +171,7 @@ export class ActionFlow {
     const report = (at: 'deploying' | 'deployed'): void =>
       this.#enter({ at, plan, progress, tookMs: this.#environment.now() - startedAt });
     await this.#until((status) => {
-      const own = status.deploy?.runId === runId ? status.deploy : undefined;
+      const own = status.deploys?.find((one) => one.runId === runId);
       progress = own ?? progress;
       report('deploying');
       return own?.hasEnded ?? isAtLeast(status, version);

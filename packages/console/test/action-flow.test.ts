@@ -75,14 +75,23 @@ test.for([
     logs: [],
     warnings: [],
   };
-  fixture.update({ deploy: { ...deploy, runId: 'earlier', hasEnded: true } });
+  fixture.update({ deploys: [{ ...deploy, runId: 'earlier', hasEnded: true }] });
   await fixture.reaches('preview');
   const applied = fixture.flow.apply();
   await fixture.reaches('deploying');
-  fixture.update({ cibVersion: '0.41.4', transition: idle, deploy });
+  fixture.update({ cibVersion: '0.41.4', transition: idle, deploys: [deploy] });
   expect(fixture.flow.stage).toMatchObject({ at: 'deploying', progress: deploy });
   fixture.status = status({ cibVersion: '0.43.0' });
-  fixture.update(result === undefined ? {} : { deploy: { ...deploy, ...result } });
+  fixture.update(
+    result === undefined
+      ? {}
+      : {
+          deploys: [
+            { ...deploy, runId: 'other' },
+            { ...deploy, ...result },
+          ],
+        },
+  );
   await applied;
   expect(fixture.flow.stage).toMatchObject({ at: 'deployed', progress: result ?? { hasEnded: false } });
 });

@@ -13,7 +13,7 @@ import { Alerts } from '@systole/alerts/alerts';
 import type { AlertResult, AlertsOptions } from '@systole/alerts/context';
 import { type WaitingAction } from '@systole/api';
 import { type Cib, earlierConfigurations, emptyCib, type Reachability, recoveryClass } from '@systole/cib';
-import { Controller, mayReceive, mayRun, remoteTerm } from '@systole/crm';
+import { Controller, mayReceive, mayRun, remoteTerm, storesConcurrentProcedures } from '@systole/crm';
 import { isRecovery } from '@systole/diagnostics/decision/remaining-actions';
 import { LockManager } from '@systole/dlm/lock-manager';
 import {
@@ -405,6 +405,13 @@ export class ClusterNode {
   /** Whether the DC has nothing to do, and no restart, move or relocation is about to continue. */
   get isClusterIdle(): boolean {
     return this.#crm.state.isSettled && !this.#operations.hasWork;
+  }
+
+  /** Only for feature set 15, which could not read the CIB if it joined. The release of an offline member is unknown. */
+  get mayRunProceduresConcurrently(): boolean {
+    const isPresent = (node: string): boolean => this.#crm.state.members.some(({ name }) => name === node);
+    const members = this.cib.configuration.nodes.filter(({ type = 'member' }) => type === 'member');
+    return this.#crm.supports(storesConcurrentProcedures) && members.every(({ name }) => isPresent(name));
   }
 
   /** All that a busy cluster has left to do; undefined unless that is known. */

@@ -1,4 +1,4 @@
-/** `cluster cancel`: undoes what can be undone of the procedure that has the turn, and releases the turn. */
+/** `cluster cancel`: undoes what can be undone of a procedure, and releases its turn. */
 import { diff, type Procedure } from '@systole/cib';
 import { abandoned, cancelDriven } from './driven-command.ts';
 import { isDriven } from './driven-record.ts';

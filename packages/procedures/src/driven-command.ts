@@ -1,5 +1,17 @@
 /** The command's part of a driven procedure: it stores the procedure, reports its progress, and may cancel it. */
-import { type Cib, describeProcedure, diff, type Procedure, withProcedure } from '@systole/cib';
+import {
+  addProcedure,
+  type Cib,
+  type Configuration,
+  conflictingProcedures,
+  describeProcedure,
+  diff,
+  type Procedure,
+  procedureOfRun,
+  type Scope,
+  withoutRun,
+  withProcedure,
+} from '@systole/cib';
 import { invariant, SystoleError } from '@systole/kernel';
 import {
   type DrivenClaim,
@@ -29,28 +41,49 @@ const rollbackInBackground =
 
 /** Stores a procedure, and waits for it. @throws SystoleError if it has failed, with what was rolled back. */
 export function* drive(run: Run, claim: Claim, input: unknown): Steps {
-  yield* store(run, { ...claim, input }, (other) => mayReplace(other, claim));
+  yield* store(run, { ...claim, input }, { replaces: (other) => mayReplace(other, claim) });
   yield* awaitSuccess(run, run.options.runId);
 }
 
-/** @throws SystoleError `refused`, with the holder in its details, if the turn is taken. */
-export function store(run: Run, claim: DrivenClaim, replaces: (other: Procedure) => boolean = () => false): Steps {
+/** What a procedure would touch in this configuration. Undefined means the whole cluster. */
+export type ScopeIn = (configuration: Configuration) => Scope | undefined;
+
+interface StoreOptions {
+  readonly scopeIn?: ScopeIn;
+  readonly replaces?: (other: Procedure) => boolean;
+}
+
+const scopeAt = ({ cib, status }: Observation, scopeIn: ScopeIn | undefined): Scope | undefined =>
+  status.mayRunProceduresConcurrently === true ? scopeIn?.(cib.configuration) : undefined;
+
+/** @throws SystoleError `refused`, with the holder and this procedure's scope in its details, if the turn is taken. */
+export function store(run: Run, claim: DrivenClaim, { scopeIn, replaces = () => false }: StoreOptions = {}): Steps {
   return retrying(function* () {
-    const { cib, status, wall } = yield* run.observe();
+    const seen = yield* run.observe();
+    const { cib, status, wall } = seen;
     if (!status.quorate) throw new SystoleError('noQuorum', `"${claim.command}" requires quorum`);
-    const other = cib.status.procedure;
-    if (other?.runId === run.options.runId) return;
-    if (other !== undefined && !replaces(other)) throw turnIsTaken(other);
-    const procedure = newProcedure(claim, { ...run.options, holder: status.node }, wall);
-    yield* call('change', diff(cib, withProcedure(cib, procedure)), `${claim.command}: starting`);
+    if (procedureOfRun(cib.status, run.options.runId) !== undefined) return;
+    const scope = scopeAt(seen, scopeIn);
+    const added = addProcedure(
+      cib,
+      newProcedure(claim, { ...run.options, holder: status.node, scope }, wall),
+      replaces,
+    );
+    if (!added.ok) throw turnIsTaken(added.error, scope);
+    yield* call('change', diff(cib, added.value), `${claim.command}: starting`);
   });
 }
 
-/** Waits until no procedure has the turn. Returns the one that has it if it is stuck, or not `isAwaited`. */
-export function* awaitFreeTurn(run: Run, isAwaited: (other: Procedure) => boolean): Steps<Procedure | undefined> {
+/** Waits until no procedure conflicts with the scope. Returns one that does if it is stuck, or not `isAwaited`. */
+export function* awaitFreeTurn(
+  run: Run,
+  isAwaited: (other: Procedure) => boolean,
+  scopeIn?: ScopeIn,
+): Steps<Procedure | undefined> {
   for (let end: number | undefined, reported = ''; ; yield* call('sleep', pollMs)) {
-    const { cib, status, now, wall } = yield* run.observe();
-    const { procedure } = cib.status;
+    const seen = yield* run.observe();
+    const { cib, status, now, wall } = seen;
+    const [procedure] = conflictingProcedures(cib.status, scopeAt(seen, scopeIn));
     if (procedure === undefined || !status.quorate) return undefined;
     end ??= now + run.timeoutMs;
     if (now > end) return procedure;
@@ -95,7 +128,7 @@ export function* watchOrCancel(run: Run, runId: string): Steps<Progress> {
 /** Releases the turn without a rollback. Nothing else would lift the procedure's ban, which could block a failover. */
 export function abandoned(cib: Cib, procedure: Procedure): Cib {
   const ban = procedure.data?.['ban'];
-  return withProcedure(ban === undefined ? cib : lifting(ban)(cib), undefined);
+  return withoutRun(ban === undefined ? cib : lifting(ban)(cib), procedure.runId);
 }
 
 /**
@@ -152,13 +185,13 @@ const update = (run: Run, runId: string, text: string, edit: (progress: Progress
   });
 
 const release = (run: Run, runId: string, text: string): Steps =>
-  commit(run, runId, text, (cib) => withProcedure(cib, undefined));
+  commit(run, runId, text, (cib) => withoutRun(cib, runId));
 
 function commit(run: Run, runId: string, text: string, edit: (cib: Cib, own: Procedure, wall: number) => Cib): Steps {
   return retrying(function* () {
     const { cib, wall } = yield* run.observe();
-    const { procedure } = cib.status;
-    if (procedure?.runId === runId)
+    const procedure = procedureOfRun(cib.status, runId);
+    if (procedure !== undefined)
       yield* call('change', diff(cib, edit(cib, procedure, wall)), `${procedure.command}: ${text}`);
   });
 }
@@ -173,8 +206,8 @@ function* watch(run: Run, runId: string): Steps<Progress> {
 function* watchUnless(run: Run, runId: string, isStuck: IsStuck): Steps<Progress | { readonly stuck: Procedure }> {
   for (let reported = startingStep; ; yield* call('sleep', pollMs)) {
     const seen = yield* observeOrLeave(run);
-    const { procedure } = seen.cib.status;
-    const progress = procedure?.runId === runId ? progressOf(procedure) : undefined;
+    const procedure = procedureOfRun(seen.cib.status, runId);
+    const progress = procedure && progressOf(procedure);
     if (procedure === undefined || progress === undefined)
       throw refused('another command has ended this procedure; for the result, run: systole status');
     const { step, failure, data } = procedure;

@@ -2,7 +2,7 @@
  * The stored form of a driven procedure: one whose steps the daemons execute, so that it is finished or rolled back whatever
  * happens to its command. The command only starts it and watches (`driven-command.ts`).
  */
-import type { Procedure, TurnClaim } from '@systole/cib';
+import { type Procedure, type Scope, scopeData, type TurnClaim } from '@systole/cib';
 import type { ErrorCode } from '@systole/kernel';
 import { withData } from './record.ts';
 
@@ -42,6 +42,7 @@ export interface DrivenClaim extends Pick<TurnClaim, 'kind' | 'node' | 'command'
 
 interface Author extends Pick<TurnClaim, 'runId' | 'user' | 'holder'> {
   readonly isForced?: boolean;
+  readonly scope?: Scope | undefined;
 }
 
 /** The step of a procedure until a daemon has entered its first one. */
@@ -52,12 +53,16 @@ export const startTimeoutS = 60;
 /** `now` is Unix time in milliseconds. */
 export function newProcedure(
   { input, ...claim }: DrivenClaim,
-  { runId, user, holder, ...author }: Author,
+  { runId, user, holder, scope, ...author }: Author,
   now: number,
 ): Procedure {
   const startedAt = Math.floor(now / 1000);
   const stored = { ...claim, runId, user, holder, startedAt, deadline: startedAt + startTimeoutS, step: startingStep };
-  const data = { input: JSON.stringify(input), override: author.isForced === true ? 'force' : undefined };
+  const data = {
+    input: JSON.stringify(input),
+    override: author.isForced === true ? 'force' : undefined,
+    ...(scope && scopeData(scope)),
+  };
   return withProgress(withData(stored, data), { position: 0 });
 }
 

@@ -14,7 +14,16 @@ export interface Observation {
   readonly cib: Cib;
   readonly status: Pick<
     StatusReport,
-    'node' | 'quorate' | 'nodes' | 'resources' | 'lockspaces' | 'timeZone' | 'selfFencing' | 'degraded' | 'forcedStops'
+    | 'node'
+    | 'quorate'
+    | 'nodes'
+    | 'resources'
+    | 'lockspaces'
+    | 'timeZone'
+    | 'selfFencing'
+    | 'degraded'
+    | 'forcedStops'
+    | 'mayRunProceduresConcurrently'
   > & {
     readonly quorum: Pick<StatusReport['quorum'], 'state'>;
   };

@@ -9,6 +9,9 @@ import {
   describeProcedure,
   diff,
   type Procedure,
+  proceduresIn,
+  type Scope,
+  scopeOf,
   type TurnClaim,
   withoutInput,
   withProcedure,
@@ -54,13 +57,18 @@ const pollMs = 200;
 export const refused = (message: string, details = {}): SystoleError =>
   new SystoleError('refused', message, { details });
 
-export function turnIsTaken(holder: Procedure): SystoleError {
+/** `scope` is that of the refused procedure. */
+export function turnIsTaken(holder: Procedure, scope?: Scope): SystoleError {
   const { command, step, failure } = holder;
+  const rule =
+    scope && scopeOf(holder)
+      ? 'only one procedure at a time can change related services'
+      : 'only one procedure can run at a time';
   const state =
     failure === undefined ? `is in progress (${step}); wait for it to finish. If it was interrupted,` : 'has failed;';
   return refused(
-    `only one procedure can run at a time, and ${describeProcedure(holder)} ${state} resume it (systole ${command}) or cancel it (systole cluster cancel)`,
-    { procedure: withoutInput(holder) },
+    `${rule}, and ${describeProcedure(holder)} ${state} resume it (systole ${command}) or cancel it (systole cluster cancel)`,
+    { procedure: withoutInput(holder), ...(scope && { scope }) },
   );
 }
 
@@ -121,7 +129,7 @@ export class Run {
     if (!seen.status.quorate) throw new SystoleError('noQuorum', `"${command}" requires quorum`);
     const { procedure } = seen.cib.status;
     // Another member may have taken over a run since it was read.
-    if (procedure === undefined || procedure.runId === runId) return seen;
+    if (procedure === undefined || proceduresIn(seen.cib.status).some((one) => one.runId === runId)) return seen;
     if (procedure.kind !== kind || procedure.node !== node) throw turnIsTaken(procedure);
     return seen;
   }

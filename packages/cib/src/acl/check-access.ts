@@ -126,7 +126,8 @@ function refusedTo(
         refused.push(...refusedChecks(cib.configuration, accessRequest.after.configuration, rightsAfter));
       // The procedure has no element that a permission could select.
       const takesTurn =
-        accessRequest.type === 'change' && accessRequest.after.status.procedure !== cib.status.procedure;
+        accessRequest.type === 'change' &&
+        (['procedure', 'concurrent'] as const).some((field) => accessRequest.after.status[field] !== cib.status[field]);
       if (takesTurn && ![...rights.values()].every(({ write }) => write))
         refused.push('run or cancel a procedure, which requires "write cib"');
       return refused;

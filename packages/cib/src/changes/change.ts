@@ -12,6 +12,7 @@ import type { Cib } from '../model/cib.ts';
 import { afterConfigurationChange, afterStatusChange, type CibVersion } from '../model/version.ts';
 import type { Edit, Json, Path } from './edit.ts';
 import { maskAt } from './masked-edits.ts';
+import { areTurnsValid } from './turn.ts';
 
 export interface Change {
   /** The CIB version that the change was made against. */
@@ -62,6 +63,11 @@ export function applyChange(cib: Cib, change: Change): Result<Cib, readonly Conf
     }
   }
   if (conflicts.length > 0) return fail(conflicts);
+  if (
+    change.edits.some(({ path }) => path[0] !== 'configuration') &&
+    !areTurnsValid({ ...(document as unknown as Cib).status })
+  )
+    return fail([{ path: 'status.concurrent', expected: undefined, found: undefined }]);
   const version = touchesConfiguration(change) ? afterConfigurationChange(cib.version) : afterStatusChange(cib.version);
   return ok({ ...(document as unknown as Cib), version });
 }
@@ -105,10 +111,13 @@ function compare(path: Path, before: Json | undefined, after: Json | undefined, 
 
 /**
  * An agent's class, provider and type are compared as one value. Otherwise two concurrent changes of the agent could
- * merge into one that neither operator chose. So is the procedure, so that only the run that has the turn can update it.
+ * merge into one that neither operator chose. So is a procedure, so that only the run that has the turn can update it.
  */
 const isWhole = (path: Path): boolean =>
-  path[0] === 'configuration' ? path.at(-1) === 'agent' : path.length === 2 && path[1] === 'procedure';
+  path[0] === 'configuration' ? path.at(-1) === 'agent' : isProcedurePath(path);
+
+const isProcedurePath = (path: Path): boolean =>
+  (path.length === 2 && path[1] === 'procedure') || (path.length === 3 && path[1] === 'concurrent');
 
 interface ListsById {
   readonly before: ReadonlyMap<string, Json>;

@@ -1,14 +1,13 @@
 /**
- * The cluster-wide turn, which lets one disruptive procedure run at a time. It is the field `status.procedure`, and is
- * taken, updated and released by ordinary changes. A change applies only if the field still has the value that its
- * author saw, so of two simultaneous attempts the second gets a conflict.
+ * Which procedures may be in progress together. They are stored in the status section, and are started, updated and released by ordinary
+ * changes. A change applies only if the procedure still has the value that its author saw, and if the result has no conflicting
+ * procedures. Of two simultaneous attempts to take the same turn, the second therefore gets a conflict.
  *
- * The turn never delays fencing or recovery: it holds back only other procedures and rolling restarts. Members of earlier
- * releases replicate and store it without knowing what it means.
+ * A turn never delays fencing or recovery: it holds back only other procedures.
  */
 import { fail, ok, type Result } from '@systole/kernel';
 import type { Cib } from '../model/cib.ts';
-import type { Procedure } from '../model/status.ts';
+import type { Procedure, Status } from '../model/status.ts';
 
 export type TurnClaim = Pick<
   Procedure,
@@ -26,10 +25,100 @@ export function claimTurn({ status: { procedure } }: Cib, claim: TurnClaim): Res
   return ok({ ...resumed, runId: claim.runId, holder: claim.holder, command: claim.command });
 }
 
-/** Sets the procedure or, with `undefined`, releases the turn. Use `diff` to turn the result into a change. */
+/** What a procedure touches. One that has no scope touches the whole cluster. */
+export interface Scope {
+  readonly service: string;
+  /** Words that each name something which only one procedure at a time may use, such as a resource or an IP address. */
+  readonly keys: readonly string[];
+}
+
+export const resourceKey = (id: string): string => `resource:${id}`;
+
+/** The entries of a procedure's `data` that store its scope. */
+export const scopeData = ({ service, keys }: Scope): Readonly<Record<string, string>> => ({
+  service,
+  scope: keys.join(' '),
+});
+
+export function scopeOf({ data }: Procedure): Scope | undefined {
+  const [service, scope] = [data?.['service'], data?.['scope']];
+  // A change is applied before it is validated.
+  return typeof service === 'string' && typeof scope === 'string' ? { service, keys: scope.split(' ') } : undefined;
+}
+
+/** Whether two procedures must take turns. */
+export const areInConflict = (a: Scope | undefined, b: Scope | undefined): boolean =>
+  a === undefined || b === undefined || a.service === b.service || !new Set(a.keys).isDisjointFrom(new Set(b.keys));
+
+type Procedures = Pick<Status, 'procedure' | 'concurrent'>;
+
+/** Accepts the status section or the status report. */
+export const proceduresIn = ({ procedure, concurrent }: Procedures): readonly Procedure[] =>
+  procedure === undefined ? [] : [procedure, ...Object.values(concurrent ?? {})];
+
+export const procedureOfRun = (status: Procedures, runId: string): Procedure | undefined =>
+  proceduresIn(status).find((one) => one.runId === runId);
+
+/** The procedures for which one with this scope must wait. */
+export const conflictingProcedures = (status: Procedures, scope: Scope | undefined): readonly Procedure[] =>
+  proceduresIn(status).filter((other) => areInConflict(scope, scopeOf(other)));
+
+/** The fields that store these procedures. `procedure` is filled first, so it alone shows whether any is in progress. */
+export function storedProcedures([procedure, ...others]: readonly Procedure[]): Procedures {
+  if (procedure === undefined) return {};
+  return others.length === 0
+    ? { procedure }
+    : { procedure, concurrent: Object.fromEntries(others.map((one) => [one.runId, one])) };
+}
+
+export function withProcedures(cib: Cib, procedures: readonly Procedure[]): Cib {
+  const { procedure: _procedure, concurrent: _concurrent, ...status } = cib.status;
+  return { ...cib, status: { ...status, ...storedProcedures(procedures) } };
+}
+
+/**
+ * Updates the procedure of a run. Any other replaces the first procedure, and `undefined` releases that. Use `diff` to turn the result
+ * into a change.
+ */
 export function withProcedure(cib: Cib, procedure: Procedure | undefined): Cib {
-  const { procedure: _previous, ...status } = cib.status;
-  return { ...cib, status: procedure === undefined ? status : { ...status, procedure } };
+  const all = proceduresIn(cib.status);
+  const index = Math.max(
+    0,
+    all.findIndex(({ runId }) => runId === procedure?.runId),
+  );
+  return withProcedures(cib, procedure === undefined ? all.slice(1) : all.toSpliced(index, 1, procedure));
+}
+
+/** Releases the turn of one run. */
+export const withoutRun = (cib: Cib, runId: string): Cib =>
+  withProcedures(
+    cib,
+    proceduresIn(cib.status).filter((one) => one.runId !== runId),
+  );
+
+/** Starts a procedure beside the others, or returns one that it must wait for. It takes the place of those that it `replaces`. */
+export function addProcedure(
+  cib: Cib,
+  procedure: Procedure,
+  replaces: (other: Procedure) => boolean,
+): Result<Cib, Procedure> {
+  const conflicting = conflictingProcedures(cib.status, scopeOf(procedure));
+  const holder = conflicting.find((other) => !replaces(other));
+  if (holder !== undefined) return fail(holder);
+  return ok(withProcedures(cib, [...proceduresIn(cib.status).filter((one) => !conflicting.includes(one)), procedure]));
+}
+
+/** Whether the stored procedures may be in progress together. Two changes that are each valid can combine into a result that is not. */
+export function areTurnsValid(status: Procedures): boolean {
+  if (status.concurrent === undefined) return true;
+  const all = proceduresIn(status);
+  // A client may send null.
+  if (all.length < 2 || all.some((one) => (one as unknown) === null)) return false;
+  const scopes = all.map(scopeOf);
+  return (
+    Object.entries(status.concurrent).every(([key, { runId }]) => key === runId && key !== status.procedure?.runId) &&
+    scopes.every((scope, index) => scopes.slice(0, index).every((other) => !areInConflict(scope, other)))
+  );
 }
 
 /** Whether a procedure adds, changes, deploys or removes a service. */

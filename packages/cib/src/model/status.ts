@@ -5,11 +5,13 @@ import type { AgentName } from './resources.ts';
 export interface Status {
   readonly nodes: readonly NodeState[];
   readonly tickets: readonly TicketState[];
-  /** The procedure that has the cluster-wide turn. It is stored on disk, and not exported as XML. */
+  /** Present if any procedure is in progress (`turn.ts`). Procedures are stored on disk, and not exported as XML. */
   readonly procedure?: Procedure;
+  /** The other procedures that are in progress, by run id. Never empty. */
+  readonly concurrent?: Readonly<Record<string, Procedure>>;
 }
 
-/** A disruptive procedure on one node. Only one runs at a time. Times are seconds since the Unix epoch. */
+/** A disruptive procedure of a node or a service. Times are seconds since the Unix epoch. */
 export interface Procedure {
   /** Identifies the run that has the turn. A run that resumes the procedure replaces it. */
   readonly runId: string;

@@ -100,5 +100,10 @@ export const cib = object({
   version: object({ adminEpoch: versionNumber, epoch: versionNumber, updates: versionNumber }),
   header,
   configuration,
-  status: object({ nodes: list(nodeState), tickets: list(ticketState), procedure: optional(procedure) }),
+  status: object({
+    nodes: list(nodeState),
+    tickets: list(ticketState),
+    procedure: optional(procedure),
+    concurrent: optional(Type.Record(word, procedure, { minProperties: 1, additionalProperties: false })),
+  }),
 });

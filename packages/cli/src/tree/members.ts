@@ -1,5 +1,5 @@
 /** The commands of the `cluster` and `quorum` levels that change the nodes and votes of a running cluster. */
-import { any, type Command, type Level, many, one } from '../interpreter/command-tree.ts';
+import { any, type Command, type Level, many, one, optional } from '../interpreter/command-tree.ts';
 import { addDeviceOptions, addressOptions, drainOptions } from '../options/members.ts';
 
 const members = () => import('../commands/cluster/members.ts');
@@ -58,12 +58,13 @@ export const memberCommands: readonly Command[] = [
     summary: 'cancel the procedure that is in progress or has failed',
     safety: { simulatedAs: 'procedure cancel' },
     details:
-      'Only one procedure, such as adding, replacing, removing, restarting or rebooting a node, runs at a time. ' +
-      '"systole status" shows it. Cancelling it restores the standby state and the votes of its node where possible, ' +
+      'A procedure of a node, such as adding, replacing, removing, restarting or rebooting it, runs alone. Procedures of unrelated ' +
+      'services run concurrently; if several are in progress, specify the service. ' +
+      '"systole status" shows them. Cancelling a procedure restores the standby state and the votes of its node where possible, ' +
       'and lets the next one start. To resume a procedure instead, repeat its command. ' +
       'With --force, a procedure is abandoned if it has failed, or when its rollback times out or needs an offline node.',
-    arguments: [],
-    run: async (context) => (await members()).cancel(context),
+    arguments: [optional('SERVICE', 'resource')],
+    run: async (context, [service]) => (await members()).cancel(context, service),
   },
   {
     word: 'address',

@@ -73,10 +73,13 @@ export function Service({ service }: Props): JSX.Element {
 
 /** A deploy or another change of this service, whoever has started it. */
 function Procedure({ service }: Props): JSX.Element | null {
-  const { procedure, troubles } = useCluster().status;
-  const [level, , name] = procedure?.command.split(' ') ?? [];
-  const isActive = troubles.some(({ code }) => code === 'procedure.running');
-  if (procedure === undefined || !isActive || level !== 'service' || name !== service.name) return null;
+  const { procedure: first, concurrent = {}, troubles } = useCluster().status;
+  const procedure = [first ?? [], Object.values(concurrent)].flat().find(({ command }) => {
+    const [level, , name] = command.split(' ');
+    const isActive = troubles.some(({ code, text }) => code === 'procedure.running' && text.includes(`"${command}"`));
+    return isActive && level === 'service' && name === service.name;
+  });
+  if (procedure === undefined) return null;
   return (
     <div role="status" class="callout busy">
       <StatusLine tone="busy">

@@ -15,3 +15,6 @@ export const keepsDataNodes = 16;
 
 /** Members share the TCP connections of their floating addresses. */
 export const sharesConnections = 16;
+
+/** The CIB can store several procedures (`status.concurrent`). */
+export const storesConcurrentProcedures = 16;

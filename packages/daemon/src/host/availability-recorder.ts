@@ -4,7 +4,7 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { AvailabilityRecord, EventRow } from '@systole/api';
-import { type Cib, policyInput } from '@systole/cib';
+import { type Cib, policyInput, proceduresIn } from '@systole/cib';
 import { epoch } from '@systole/kernel';
 import { readClusterState, servicesIn } from '@systole/pe';
 import { progressOf } from '@systole/procedures/driven-record';
@@ -141,9 +141,13 @@ export class AvailabilityRecorder {
   }
 }
 
-/** When the procedure began, if it is being rolled back. */
-const rolledBackSince = ({ status: { procedure } }: Cib): number | undefined =>
-  procedure !== undefined && progressOf(procedure)?.rollback !== undefined ? procedure.startedAt * 1000 : undefined;
+/** When the earliest procedure began that is being rolled back. */
+function rolledBackSince({ status }: Cib): number | undefined {
+  const starts = proceduresIn(status).flatMap((one) =>
+    progressOf(one)?.rollback === undefined ? [] : one.startedAt * 1000,
+  );
+  return starts.length === 0 ? undefined : Math.min(...starts);
+}
 
 /** Node attributes change often, and except for the probes' verdicts, affect a service only through a later operation. */
 const mayDiffer = (a: Cib, b: Cib): boolean =>

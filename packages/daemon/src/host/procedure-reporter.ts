@@ -1,4 +1,4 @@
-/** Sends an alert when the procedure that has the turn fails or stalls, and another when it is resumed or cancelled. */
+/** Sends an alert when a procedure fails or stalls, and another when it is resumed or cancelled. */
 import { nodeState, procedureAttribute, transientAttributes } from '@systole/crm';
 import { procedureFindings } from '@systole/diagnostics/findings/procedure';
 import { defined } from '@systole/kernel';
@@ -11,8 +11,8 @@ const checkEveryMs = 3000;
 export function procedureReporter({ node, wall, request }: Pick<Backend, 'node' | 'wall' | 'request'>): PeriodicCheck {
   const hasAttribute = (): boolean => transientAttributes(nodeState(node.cib, node.self)).has(procedureAttribute);
   const run = (): void => {
-    const { nodes, procedure } = node.cib.status;
-    const problem = procedureFindings(defined({ procedure }), wall()).find(({ level }) => level !== 'note');
+    const { nodes, procedure, concurrent } = node.cib.status;
+    const problem = procedureFindings(defined({ procedure, concurrent }), wall()).find(({ level }) => level !== 'note');
     const value = problem && `${[problem.text, problem.cause ?? []].flat().join(': ')}; ${problem.advice}`;
     const isSent = (): boolean => nodes.some((state) => transientAttributes(state).get(procedureAttribute) === value);
     const isDue = value === undefined ? hasAttribute() : node.controller.state.dc === node.self && !isSent();

@@ -1,5 +1,5 @@
-/** Executes this node's steps of a driven procedure (`driven/advance.ts` in `procedures`). */
-import { diff, type Procedure, withQuorum } from '@systole/cib';
+/** Executes this node's steps of the driven procedures (`driven/advance.ts` in `procedures`). */
+import { areInConflict, diff, type Procedure, procedureOfRun, proceduresIn, scopeOf, withQuorum } from '@systole/cib';
 import type { Logger } from '@systole/linux/system/log';
 import type { TaskRunner } from '@systole/machine/task-runner';
 import { isDriven, isForced, progressOf } from '@systole/procedures/driven-record';
@@ -13,6 +13,17 @@ import { fulfil } from './procedure-requests.ts';
 const tickMs = 100;
 /** A step that waits evaluates the whole CIB, which may take at most a twentieth of the daemon's time. */
 const stepShare = 20;
+/** Several of them together may take a tenth. */
+const totalShare = 10;
+
+interface DrivenRun {
+  readonly driver: Driver;
+  restUntil: number;
+}
+
+/** The ban of a failed procedure is still lifted if its node is lost. */
+const needsDriver = (procedure: Procedure): boolean =>
+  isDriven(procedure) && (procedure.failure === undefined || procedure.data?.['ban'] !== undefined);
 
 export function procedureDriver(
   backend: Backend,
@@ -20,19 +31,23 @@ export function procedureDriver(
   log: Pick<Logger, 'warn'>,
 ): PeriodicCheck {
   const { node, wall, timeZone, request, record } = backend;
-  let isBusy = false;
-  let restUntil = 0;
-  const driver = new Driver(node.self, kinds);
+  const runs = new Map<string, DrivenRun>();
+  /** The procedures with a move in progress, by run id. A task may outlast a procedure that was abandoned. */
+  const busy = new Map<string, Procedure>();
+  const mayStart = (procedure: Procedure): boolean =>
+    busy.values().every((other) => !areInConflict(scopeOf(procedure), scopeOf(other)));
   const addressOf = (name: string): string | undefined =>
     nodeAddresses(backend).find((one) => one.name === name)?.address;
 
-  async function step(): Promise<void> {
+  async function step(runId: string, own: DrivenRun, count: number): Promise<void> {
+    const { driver } = own;
     const begin = performance.now();
     const cib = withQuorum(node.cib, true);
     const remaining = node.isClusterIdle ? [] : node.remainingActions;
-    const next = driver.next({ cib, present: { now: wall(), timeZone }, remaining, addressOf });
-    restUntil = performance.now() + (next === undefined ? stepShare * (performance.now() - begin) : 0);
-    const { procedure } = cib.status;
+    const next = driver.next({ cib, present: { now: wall(), timeZone }, remaining, addressOf }, runId);
+    const share = Math.max(stepShare, totalShare * count);
+    own.restUntil = performance.now() + (next === undefined ? share * (performance.now() - begin) : 0);
+    const procedure = procedureOfRun(cib.status, runId);
     if (next === undefined || procedure === undefined) return;
     const { key } = next;
     if ('task' in next) {
@@ -43,7 +58,7 @@ export function procedureDriver(
       return driver.report(report);
     }
     if ('request' in next) return driver.report({ key, reply: await fulfil(backend, next.request) });
-    const after = next.cib.status.procedure;
+    const after = procedureOfRun(next.cib.status, runId);
     const answer = await request({
       type: 'change',
       change: diff(cib, next.cib),
@@ -70,19 +85,23 @@ export function procedureDriver(
 
   const run = (): void => {
     const { quorum, isAgreed } = node.controller.state;
-    if (quorum !== 'held' || !isAgreed || isBusy || performance.now() < restUntil) return;
-    isBusy = true;
-    step()
-      .catch((error: unknown) => {
-        restUntil = performance.now() + 100 * tickMs;
-        log.warn({ event: 'procedure.error', err: error }, 'could not advance the procedure');
-      })
-      .finally(() => (isBusy = false));
+    const procedures = proceduresIn(node.cib.status).filter(needsDriver);
+    for (const runId of runs.keys()) if (!procedures.some((one) => one.runId === runId)) runs.delete(runId);
+    if (quorum !== 'held' || !isAgreed) return;
+    for (const procedure of procedures) {
+      const own = runs.getOrInsertComputed(procedure.runId, () => ({
+        driver: new Driver(node.self, kinds),
+        restUntil: 0,
+      }));
+      if (busy.has(procedure.runId) || performance.now() < own.restUntil || !mayStart(procedure)) continue;
+      busy.set(procedure.runId, procedure);
+      step(procedure.runId, own, procedures.length)
+        .catch((error: unknown) => {
+          own.restUntil = performance.now() + 100 * tickMs;
+          log.warn({ event: 'procedure.error', err: error }, 'could not advance the procedure');
+        })
+        .finally(() => busy.delete(procedure.runId));
+    }
   };
-  // The ban of a failed procedure is still lifted if its node is lost.
-  const isNeeded = (): boolean => {
-    const { procedure } = node.cib.status;
-    return isDriven(procedure) && (procedure?.failure === undefined || procedure.data?.['ban'] !== undefined);
-  };
-  return { intervalMs: tickMs, isNeeded, run };
+  return { intervalMs: tickMs, isNeeded: () => proceduresIn(node.cib.status).some(needsDriver), run };
 }

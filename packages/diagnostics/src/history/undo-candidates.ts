@@ -37,6 +37,13 @@ export function* undoCandidates(rows: readonly ConfigurationRow[]): Generator<Un
 export const commandAfter = (rows: readonly ConfigurationRow[], epoch: number): ConfigurationRow | undefined =>
   rows.findLast((row) => row.version.epoch > epoch && !isAutomatic(row));
 
+/** Whether another command was committed between the steps of the procedure that produced the configuration `epoch`. */
+export function hasOverlapped(rows: readonly ConfigurationRow[], epoch: number): boolean {
+  const last = rows.findIndex(({ version }) => version.epoch === epoch);
+  const runId = rows[last]?.procedure?.runId;
+  return runId !== undefined && rows.findIndex(({ procedure }) => procedure?.runId === runId) < firstCommit(rows, last);
+}
+
 /** Whether a change may come from an agent, a hook, the cluster itself or its ticket manager. */
 const isAutomatic = (row: ConfigurationRow): boolean =>
   row.user === 'systole' || row.user === 'sites' || mayWriteAgentState(originOf(row));

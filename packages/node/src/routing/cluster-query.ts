@@ -64,8 +64,13 @@ export function readClusterQuery(question: unknown): ClusterQuery | undefined {
 /** A busy machine needs a second or two to read and compress several megabytes. */
 export const clusterQueryTimeoutMs = 8000;
 
-/** Maximum number of concurrent queries. Each may return a megabyte from every member. */
+/** Maximum number of concurrent queries of one kind. Each may return a megabyte from every member. */
 export const openQueriesMax = 4;
+/** Queries about a single service have small replies, and the procedures of many services make them concurrently. */
+export const openServiceQueriesMax = 128;
+
+const openMaxOf = ({ what }: ClusterQuery): number =>
+  what === 'service' || what === 'logs' || what === 'reload' ? openServiceQueriesMax : openQueriesMax;
 
 /** Maximum size of one packed reply. The receiver drops larger ones. */
 export const partCharactersMax = 2_000_000;
@@ -83,6 +88,7 @@ type Message =
 
 interface Open {
   readonly requestId: string;
+  readonly what: ClusterQuery['what'];
   readonly parts: Part[];
   waitsFor: readonly string[];
 }
@@ -109,12 +115,17 @@ export class ClusterQueries {
 
   /** Starts a query for a client. `members` are the nodes that are expected to reply. */
   ask(requestId: string, question: ClusterQuery, members: readonly string[]): QueryStep {
-    if (this.#open.size >= openQueriesMax) {
+    if ([...this.#open.values()].filter(({ what }) => what === question.what).length >= openMaxOf(question)) {
       const message = 'too many cluster-wide queries are in progress; try again in a few seconds';
       return { messages: [], answer: { requestId, answer: { ok: false, code: 'refused', message } } };
     }
     const id = `${this.#self}/${this.#next++}`;
-    this.#open.set(id, { requestId, parts: [], waitsFor: members.includes(this.#self) ? members : [this.#self] });
+    this.#open.set(id, {
+      requestId,
+      what: question.what,
+      parts: [],
+      waitsFor: members.includes(this.#self) ? members : [this.#self],
+    });
     // A node that is alone, or not a member yet, answers locally: a message would reach nobody and might wait for a
     // view.
     const isAlone = members.every((name) => name === this.#self);

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import {
   ClusterQueries,
   openQueriesMax,
+  openServiceQueriesMax,
   partCharactersMax,
   readClusterQuery,
 } from '../../src/routing/cluster-query.ts';
@@ -65,10 +66,13 @@ test('replies are validated: non-members, duplicates, oversized and malformed re
   expect(asking.delivered('n2', told('x')).answer).toBeUndefined();
 });
 
-test('the number of concurrent queries is limited', () => {
+test('the number of concurrent queries is limited for each kind', () => {
   const asking = new ClusterQueries('n1');
   for (let n = 0; n < openQueriesMax; n += 1) expect(asking.ask(`r${n}`, question, ['n2']).answer).toBeUndefined();
   expect(asking.ask('last', question, ['n2']).answer?.answer).toMatchObject({ ok: false, code: 'refused' });
+  const survey = { what: 'service', request: { name: 'web' } } as const;
+  for (let n = 0; n < openServiceQueriesMax; n += 1) expect(asking.ask(`s${n}`, survey, ['n2']).answer).toBeUndefined();
+  expect(asking.ask('last', survey, ['n2']).answer?.answer).toMatchObject({ ok: false, code: 'refused' });
 });
 
 test('a query is accepted only if this release knows it and its path stays inside the directory', () => {

@@ -1,5 +1,5 @@
 /** Decides the next move of a driven procedure. Each daemon that has quorum asks for it, one move at a time (`driver.ts`). */
-import { type Cib, type Procedure, type ServiceOrigin, withProcedure } from '@systole/cib';
+import { type Cib, type Procedure, procedureOfRun, type ServiceOrigin, withoutRun, withProcedure } from '@systole/cib';
 import { defined, type ErrorCode, invariant, SystoleError } from '@systole/kernel';
 import type { ClusterState } from '@systole/pe';
 import { type Failure, inputOf, type Progress, progressOf, startingStep, withProgress } from '../driven-record.ts';
@@ -47,6 +47,7 @@ export interface Kinds {
 interface Local {
   readonly kinds: Kinds;
   readonly self: string;
+  readonly runId: string;
   readonly report: Report | undefined;
   readonly lasted: (condition: string) => number;
 }
@@ -57,12 +58,12 @@ const marginMs = 30_000;
 /** How long the result is kept for the command. */
 const endedMs = 10_000;
 
-export function advance(situation: Situation, { kinds, self, report, lasted }: Local): Next | undefined {
+export function advance(situation: Situation, { kinds, self, runId, report, lasted }: Local): Next | undefined {
   const { cib, present } = situation;
-  const { procedure } = cib.status;
+  const procedure = procedureOfRun(cib.status, runId);
   const progress = procedure && progressOf(procedure);
   if (procedure === undefined || progress === undefined) return undefined;
-  const { runId, node, deadline = Infinity, failure, data } = procedure;
+  const { node, deadline = Infinity, failure, data } = procedure;
   const { position, round = 0, rollback, isCancelled, hasEnded, memory = {}, warnings = [] } = progress;
   // The deadline changes when an operator retries a failed action.
   const key = [runId, position, rollback?.undone, round, deadline].join(' ');
@@ -71,7 +72,7 @@ export function advance(situation: Situation, { kinds, self, report, lasted }: L
   if (hasEnded === true) {
     if (!isInCharge || present.now <= deadline * 1000) return undefined;
     // A command that had read the result would have released the turn.
-    return { key, cib: withProcedure(kinds.keepResult(cib, progress, self), undefined) };
+    return { key, cib: withoutRun(kinds.keepResult(cib, progress, self), runId) };
   }
   const steps = kinds.stepsOf(procedure.kind, inputOf(procedure), procedure.holder);
   const action = steps && actionAt(steps, progress);
@@ -109,7 +110,10 @@ export function advance(situation: Situation, { kinds, self, report, lasted }: L
       ? moveTo({ ...progress, round: 0, warnings: [], rollback: { ...why, undone: 0 } })
       : { key, cib: failProcedure(cib, procedure, why.cause) };
   const commit = (made: Commit<object>): Next => {
-    invariant((made.cib ?? cib).status.procedure?.runId === runId, 'an action edits the CIB of its own procedure');
+    invariant(
+      procedureOfRun((made.cib ?? cib).status, runId) !== undefined,
+      'an action edits the CIB of its own procedure',
+    );
     const kept = {
       ...progress,
       memory: { ...memory, ...made.memory },

@@ -9,7 +9,7 @@ import {
   invertChange,
   type Procedure,
   type ServiceOrigin,
-  withProcedure,
+  withProcedures,
   withQuorum,
 } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
@@ -24,7 +24,7 @@ import { Driver, isRefusal, stepOrigin } from './driver.ts';
 const pollMs = 200;
 
 const situationOf = ({ cib, status, settings, remaining, wall }: Observation, procedure: Procedure): Situation => ({
-  cib: withProcedure(withQuorum(cib, true), procedure),
+  cib: withProcedures(withQuorum(cib, true), [procedure]),
   present: { now: wall, timeZone: status.timeZone ?? 'UTC' },
   remaining,
   addressOf: (node) => Object.values(settings.members.find(({ name }) => name === node)?.addresses ?? {})[0],

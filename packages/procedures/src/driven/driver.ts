@@ -23,8 +23,8 @@ export class Driver {
     this.#kinds = kinds;
   }
 
-  /** Call it again only when the move has been made, and any result has been reported. */
-  next(situation: Situation): Next | undefined {
+  /** Call it again only when the move has been made, and any result has been reported. The default run is the first procedure's. */
+  next(situation: Situation, runId = situation.cib.status.procedure?.runId ?? ''): Next | undefined {
     const { now } = situation.present;
     const earlier = this.#since;
     this.#since = new Map();
@@ -33,7 +33,7 @@ export class Driver {
       this.#since.set(condition, since);
       return now - since;
     };
-    const next = advance(situation, { kinds: this.#kinds, self: this.#self, report: this.#report, lasted });
+    const next = advance(situation, { kinds: this.#kinds, self: this.#self, runId, report: this.#report, lasted });
     if (next === undefined || !('request' in next)) return next;
     if (next.key === this.#report?.key && Math.abs(now - this.#requestedAt) < requestEveryMs) return undefined;
     this.#requestedAt = now;

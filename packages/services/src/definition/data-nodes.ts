@@ -2,7 +2,15 @@
  * Decides which `data-node` and `data-mounts` attributes one node writes. A service is bound to the node that runs it as soon as its data is known to
  * be local, because that node cannot report anything once it has failed.
  */
-import { type Cib, type Configuration, dataRecordsOf, resourcesWithin, servicesOfConfiguration } from '@systole/cib';
+import {
+  type Cib,
+  type Configuration,
+  conflictingProcedures,
+  dataRecordsOf,
+  resourceKey,
+  resourcesWithin,
+  servicesOfConfiguration,
+} from '@systole/cib';
 import { localDataIn } from '@systole/diagnostics/findings/local-data';
 import type { Draft } from '@systole/language/draft/draft';
 import { assign, edited } from './draft-edits.ts';
@@ -37,12 +45,15 @@ export interface DataRecordChanges {
 }
 
 export function dataRecordChanges(cib: Cib, knowledge: NodeKnowledge): DataRecordChanges {
-  // Such a procedure may have to restore the attributes as it has found them.
-  if (cib.status.procedure?.kind.startsWith('service-') === true) return { nodes: [], mounts: [] };
-  const nodes = dataNodeChanges(cib, knowledge);
+  // A procedure that changes the service may have to restore the attributes as it has found them.
+  const isFree = ({ service }: { readonly service: string }): boolean =>
+    !conflictingProcedures(cib.status, { service, keys: [resourceKey(service)] }).some(({ kind }) =>
+      kind.startsWith('service-'),
+    );
+  const nodes = dataNodeChanges(cib, knowledge).filter(isFree);
   return {
     nodes,
-    mounts: dataMountChanges(withDataRecordChanges(cib.configuration, { nodes, mounts: [] }), knowledge),
+    mounts: dataMountChanges(withDataRecordChanges(cib.configuration, { nodes, mounts: [] }), knowledge).filter(isFree),
   };
 }
 

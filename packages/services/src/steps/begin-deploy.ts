@@ -1,11 +1,12 @@
 /** Begins a deploy, for the shell and the console. */
 import {
+  addProcedure,
   type Cib,
   declaresHotStandby,
+  hasEnded,
   reachabilityIn,
   type TurnClaim,
   unconditionalValues,
-  withProcedure,
 } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { sh } from '@systole/kernel';
@@ -16,6 +17,7 @@ import { crashDetectionMs, operationTimeouts } from '../parts.ts';
 import { endpointsOf } from './clients.ts';
 import { planDeploy } from './restart-order.ts';
 import type { RollPlan } from './restart-plan.ts';
+import { claimScope } from './scope.ts';
 
 interface DeployRequest {
   readonly name: string;
@@ -62,15 +64,19 @@ export function deployClaim(plan: RollPlan, node: string): DrivenClaim {
 /**
  * The CIB in which the deploy has begun.
  *
- * @throws SystoleError if the service cannot be restarted now, or another procedure has the turn.
+ * @throws SystoleError if the service cannot be restarted now, or a conflicting procedure is in progress.
  */
 export function beginDeploy(
   cib: Cib,
   present: Present,
   request: DeployRequest,
   { node, ...author }: Pick<TurnClaim, 'runId' | 'user' | 'node'>,
+  mayBeConcurrent = false,
 ): Cib {
   const claim = deployClaim(planRoll(cib, present, request), node);
-  if (cib.status.procedure !== undefined) throw turnIsTaken(cib.status.procedure);
-  return withProcedure(cib, newProcedure(claim, { ...author, holder: node }, present.now));
+  const scope = mayBeConcurrent ? claimScope(cib.configuration, claim) : undefined;
+  // A procedure that has ended keeps its turn for a few seconds, only so that its result can be read.
+  const added = addProcedure(cib, newProcedure(claim, { ...author, holder: node, scope }, present.now), hasEnded);
+  if (!added.ok) throw turnIsTaken(added.error, scope);
+  return added.value;
 }

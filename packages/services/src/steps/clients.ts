@@ -11,8 +11,9 @@ import {
   describeSockets,
   describeWildcards,
   isLoopback,
+  servicesOfConfiguration,
 } from '@systole/cib';
-import { ownUnit } from '@systole/diagnostics/findings/service-units';
+import { isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
 import { defined } from '@systole/kernel';
 import { describeStall, isHotStandby, testReachability } from '@systole/pe';
 import { isForced } from '@systole/procedures/driven-record';
@@ -108,6 +109,24 @@ function activeNode({ cib, state }: ServiceRound, { name }: Endpoints): string |
   return activeNodeOf(state, serviceNamed(cib.configuration, name));
 }
 
+/** Another service may be restarted or changed meanwhile, so a port that is known not to be this one's says nothing about it. */
+function withoutForeignListeners(
+  configuration: Configuration,
+  { name, ports }: Endpoints,
+  survey: NodeSurvey,
+): NodeSurvey {
+  const { listeners, sockets = [] } = survey;
+  const { servers } = serviceNamed(configuration, name);
+  // The ports of containers belong to their engine.
+  const hasContainers = allPrimitives(configuration.resources).some(
+    ({ id, agent }) => servers.includes(id) && agent !== undefined && isComposeAgent(agent),
+  );
+  const others = servicesOfConfiguration(configuration).flatMap((one) => checkedPorts(configuration, one));
+  const own = [...ports, ...[...sockets, ...listeners.filter(({ isOwn }) => isOwn === true)].map(({ port }) => port)];
+  const mayBeOwn = (port: number): boolean => (sockets.length === 0 || hasContainers) && !others.includes(port);
+  return { ...survey, listeners: listeners.filter(({ port }) => own.includes(port) || mayBeOwn(port)) };
+}
+
 /** Records how the node that has the address can be reached. Another one may still run an unreachable release. */
 export function recordingReachability(endpoints: Endpoints): ServiceAction {
   const { name, addresses, unit } = endpoints;
@@ -126,7 +145,7 @@ export function recordingReachability(endpoints: Endpoints): ServiceAction {
       });
     }
     const before: Reachability = {
-      ...socketsBefore(own, surveys),
+      ...socketsBefore(withoutForeignListeners(round.cib.configuration, endpoints, own), surveys),
       ...servedBefore(own, surveys, addresses),
       isOpenAtNode: isOpen(surveys, holder, host) === true,
       isOpenAtAddress: addresses.some((address) => isOpen(surveys, holder, address) === true),

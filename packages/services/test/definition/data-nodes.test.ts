@@ -1,7 +1,16 @@
 /** A node binds a service to itself once the data is known to be local, and releases it only on evidence. */
 import { admitChange } from '@systole/admission/admit-change';
-import { type Cib, type Configuration, dataNodeOf, dataRecordsOf } from '@systole/cib';
+import {
+  type Cib,
+  type Configuration,
+  dataNodeOf,
+  dataRecordsOf,
+  resourceKey,
+  type Scope,
+  withProcedure,
+} from '@systole/cib';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
+import { newProcedure } from '@systole/procedures/driven-record';
 import { expect, test } from 'vitest';
 import { cluster } from '../../../status/test/resilience-support.ts';
 import { dataRecordChanges, withDataRecordChanges } from '../../src/definition/data-nodes.ts';
@@ -98,4 +107,13 @@ test.for([
   const before = site('data-node=n1');
   const { errors } = admitChange(before, { ...before, configuration }, { now: 0 });
   expect(errors.some(({ text }) => text.includes('has its data on n1'))).toBe(isRefused);
+});
+
+test('only a procedure that may touch the service delays the record', () => {
+  const during = (scope?: Scope): Cib => {
+    const claim = { kind: 'service-set', node: 'n1', command: 'service set', input: {} };
+    return withProcedure(site(), newProcedure(claim, { runId: 'a', user: 'root', holder: 'n1', scope }, 0));
+  };
+  const scopes = [undefined, ...['wiki', 'shop'].map((name) => ({ service: 'shop', keys: [resourceKey(name)] }))];
+  expect(scopes.map((scope) => recorded(during(scope), [local]))).toEqual([undefined, undefined, 'n1']);
 });

@@ -41,7 +41,7 @@ function next(cib: Cib, self: string, report?: Report, afterMs = 0): Next | unde
   const now = { ...present, now: present.now + afterMs };
   return advance(
     { cib, present: now, remaining: [], addressOf: (node) => node },
-    { kinds, self, report, lasted: () => 0 },
+    { kinds, self, runId: 'a', report, lasted: () => 0 },
   );
 }
 

@@ -26,11 +26,12 @@ import { describe, expect, test } from 'vitest';
 import { cluster, edited, fence, names, present } from '../../../status/test/resilience-support.ts';
 import { serviceNamed } from '../../src/parts.ts';
 import { beginDeploy, planRoll } from '../../src/steps/begin-deploy.ts';
-import { loopbackOnly } from '../../src/steps/clients.ts';
+import { loopbackOnly, recordingReachability } from '../../src/steps/clients.ts';
 import { activeNodeOf, copiesOf, startedSince } from '../../src/steps/copies.ts';
 import { fingerprints, linesSince } from '../../src/steps/health.ts';
 import { kinds } from '../../src/steps/kinds.ts';
 import { closedPorts, socketsBefore, withdrawn } from '../../src/steps/listeners.ts';
+import type { ServiceRound } from '../../src/steps/memory.ts';
 import { additionSteps, type ServiceAddition, type ServiceChange } from '../../src/steps/steps.ts';
 
 const web = cluster([
@@ -489,4 +490,15 @@ test("the log of a failure omits an earlier release's lines", () => {
   expect(linesSince(lines.slice(0, 2), since)).toEqual([]);
   expect(linesSince(['b', 'c', 'new'], since, fingerprints(['a', 'b', 'c']))).toEqual(['new']);
   expect(linesSince(['new'], since, fingerprints(['rotated']))).toEqual(['new']);
+});
+
+test("a port of another program is not expected to survive the service's restart, because that may be restarted too", () => {
+  const recorded = (sockets: NodeSurvey['sockets'] = []): unknown => {
+    const reply = { surveys: names.map((node) => ({ ...surveyOf(node, '*:80', '*:443', '*:5432'), sockets })) };
+    const round = { cib: web, state: stateOf(web, present), reply, addressOf: (node: string) => node };
+    return recordingReachability(endpoints).decide(round as unknown as ServiceRound);
+  };
+  const withPorts = (...IPv4: readonly number[]) => ({ memory: { before: { publicPorts: { IPv4 } } } });
+  expect(recorded([{ protocol: 'tcp', address: '*', port: 443 }])).toMatchObject(withPorts(80, 443));
+  expect(recorded()).toMatchObject(withPorts(80, 443, 5432));
 });

@@ -41,6 +41,7 @@ import { setupsFinishOrRollBack } from './procedures/s79-database-setups.ts';
 import { joinKeepsQuorum } from './procedures/s80-joins.ts';
 import { oldMachinesStayOut } from './procedures/s81-restore.ts';
 import { serviceChangesAreAtomic } from './procedures/s87-service-changes.ts';
+import { proceduresAreIndependent } from './procedures/s115-concurrent-procedures.ts';
 import { exclusive } from './resources/s1-exclusive.ts';
 import { allowingLeases } from './resources/s1-with-leases.ts';
 import { exclusiveWithoutFencing } from './resources/s1-without-fencing.ts';
@@ -137,6 +138,7 @@ const lawsFor = (settings: ClusterSettings, engine: Engine): readonly Law[] => [
   rebootsInTurn(),
   setupsFinishOrRollBack(),
   serviceChangesAreAtomic(settings),
+  proceduresAreIndependent(settings),
   currentCopyStays(),
   neededNodesServe(),
   dampensAttributes(),

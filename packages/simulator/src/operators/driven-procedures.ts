@@ -1,6 +1,6 @@
 /** Each daemon's part of the driven procedures, as `procedure-driver.ts` in `daemon` plays it. */
 import type { ServiceSurveyRequest } from '@systole/api';
-import { diff, withQuorum } from '@systole/cib';
+import { diff, procedureOfRun, proceduresIn, withQuorum } from '@systole/cib';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { defined } from '@systole/kernel';
 import { isDriven } from '@systole/procedures/driven-record';
@@ -67,28 +67,41 @@ export class DrivenProcedures {
     }
   }
 
+  /** Each procedure has a loop of its own, so that a slow request of one does not hold up another. */
   *#daemon(machine: Machine): Procedure {
     const { events, daemons } = this.#parts;
-    let own: { readonly daemon: number; readonly driver: Driver } | undefined;
+    const driven = new Set<string>();
+    for (; ; yield* sleep(events, DAEMON_TICK_MS)) {
+      const procedures = proceduresIn(daemons.of(machine.id)?.daemon.node?.cib.status ?? {}).filter(isDriven);
+      for (const { runId } of procedures.filter((one) => !driven.has(one.runId))) {
+        driven.add(runId);
+        runProcedure(this.#drive(machine, runId, () => driven.delete(runId)));
+      }
+    }
+  }
+
+  *#drive(machine: Machine, runId: string, onEnd: () => void): Procedure {
+    const { events, daemons } = this.#parts;
+    const driver = new Driver(machine.name, kinds);
+    const { number } = daemons.of(machine.id) ?? {};
     for (; ; yield* sleep(events, DAEMON_TICK_MS)) {
       const running = daemons.of(machine.id);
-      const node = running?.daemon.node;
-      if (running === undefined || node === undefined || machine.isPaused) continue;
+      const node = running?.number === number ? running?.daemon.node : undefined;
+      const procedure = node && procedureOfRun(node.cib.status, runId);
+      if (node === undefined || procedure === undefined) return onEnd();
       const { quorum, isAgreed } = node.controller.state;
-      const { procedure } = node.cib.status;
-      if (quorum !== 'held' || !isAgreed || procedure === undefined || !isDriven(procedure)) continue;
-      if (own?.daemon !== running.number) own = { daemon: running.number, driver: new Driver(machine.name, kinds) };
+      if (machine.isPaused || quorum !== 'held' || !isAgreed) continue;
       const cib = withQuorum(node.cib, true);
       const remaining = node.isClusterIdle ? [] : node.remainingActions;
       const present = { now: machine.wall(), timeZone: 'UTC' };
-      const next = own.driver.next({ cib, present, remaining, addressOf: (name) => name });
+      const next = driver.next({ cib, present, remaining, addressOf: (name) => name }, runId);
       if (next === undefined) continue;
       const { key } = next;
       if ('task' in next)
-        own.driver.report({ key, ...defined({ problem: yield* this.#outside.task(machine, next.task) }) });
-      else if ('request' in next) own.driver.report({ key, reply: yield* this.fulfil(machine, next.request) });
+        driver.report({ key, ...defined({ problem: yield* this.#outside.task(machine, next.task) }) });
+      else if ('request' in next) driver.report({ key, reply: yield* this.fulfil(machine, next.request) });
       else {
-        const command = `${procedure.command}: ${next.cib.status.procedure?.step ?? 'released'}`;
+        const command = `${procedure.command}: ${procedureOfRun(next.cib.status, runId)?.step ?? 'released'}`;
         const origin = stepOrigin(procedure, kinds) ?? ({ type: 'other' } as const);
         const request = { type: 'change', change: diff(cib, next.cib), user: 'root', command, origin } as const;
         yield* new Terminal(this.#parts, machine.id).request(command, request);

@@ -3,15 +3,17 @@
  * model of the unit outside the cluster, which starts at boot if it is enabled.
  */
 import type { ServiceSurveyRequest } from '@systole/api';
+import { proceduresIn, scopeOf } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { cancel } from '@systole/procedures/cancel';
-import { awaitFreeTurn, store, watchOrCancel } from '@systole/procedures/driven-command';
+import { watchOrCancel } from '@systole/procedures/driven-command';
 import type { DrivenClaim, Progress } from '@systole/procedures/driven-record';
 import type { NodeSurvey } from '@systole/procedures/driven-requests';
 import { driveHere } from '@systole/procedures/driven/drive-here';
 import type { Observation, Steps } from '@systole/procedures/host';
 import type { Run } from '@systole/procedures/run';
 import { kinds } from '@systole/services/steps/kinds';
+import { ServiceTurn, storeService } from '@systole/services/steps/turn';
 import type { ServiceCommand, VolumeCommand } from '../plan/operator-command.ts';
 import { commandLineOf, serviceOf } from '../plan/services.ts';
 import { runProcedure } from '../world/daemons/procedure.ts';
@@ -47,13 +49,14 @@ export class ServiceCommands {
     function* steps(run: Run): Steps<Progress> {
       if (command.type === 'service' && command.isDrivenByCommand === true)
         return yield* driveHere(run, plan(yield* run.observe()), kinds);
+      const turn = new ServiceTurn(serviceOf(command));
       for (;;) {
-        const holder = yield* awaitFreeTurn(run, () => true);
+        const holder = yield* turn.wait(run, () => true);
         try {
-          yield* store(run, plan(yield* run.observe()));
+          yield* storeService(run, plan(yield* run.observe()));
           return yield* watchOrCancel(run, run.options.runId);
         } catch (error) {
-          if (holder !== undefined || !(error instanceof SystoleError) || !('procedure' in error.details)) throw error;
+          if (holder !== undefined || !turn.noteRefusal(error)) throw error;
         }
       }
     }
@@ -65,7 +68,8 @@ export class ServiceCommands {
     if (command.type === 'deploy') this.#ports.install(command.resource, command.isUnreachable === true);
     const host = { request: (request: Parameters<DrivenProcedures['fulfil']>[1]) => driven.fulfil(machine, request) };
     runProcedure(new Terminal(this.#parts, node).command(commandLineOf(command), reported, { killedAfter, host }));
-    if (cancelledAfterMs !== undefined) this.#parts.events.after(cancelledAfterMs, () => this.#cancel(node));
+    if (cancelledAfterMs !== undefined)
+      this.#parts.events.after(cancelledAfterMs, () => this.#cancel(node, serviceOf(command)));
   }
 
   survey(machine: Machine, request: ServiceSurveyRequest): NodeSurvey {
@@ -109,9 +113,11 @@ export class ServiceCommands {
     return resource.kind === 'clone' ? online : online.slice(0, 1);
   }
 
-  #cancel(node: number): void {
+  #cancel(node: number, service: string): void {
     const terminal = new Terminal(this.#parts, (node % this.#parts.machines.all.length) + 1);
-    const procedure = terminal.seen?.cib.status.procedure;
+    const procedure = proceduresIn(terminal.seen?.cib.status ?? {}).find(
+      (one) => (scopeOf(one)?.service ?? service) === service,
+    );
     if (procedure !== undefined) runProcedure(terminal.command('cluster cancel', (run) => cancel(run, procedure)));
   }
 }

@@ -249,6 +249,7 @@ export class Terminal {
       nodes,
       resources,
       lockspaces,
+      mayRunProceduresConcurrently: node.mayRunProceduresConcurrently,
     };
     return {
       cib: node.cib,

@@ -1,7 +1,7 @@
 /** The predictions cover only services that are running, so the summary gives no assurance while one is down. */
 import type { Resilience, StatusReport } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
-import { describeProcedure, hasEnded, isServiceProcedure } from '@systole/cib';
+import { describeProcedure, hasEnded, isServiceProcedure, proceduresIn } from '@systole/cib';
 import { sh, unavailableCause } from '@systole/kernel';
 import { isDown, keepsFailingCheck, type ServiceState, servicesOf } from '@systole/pe/services';
 import { listed } from './loss-facts.ts';
@@ -50,8 +50,11 @@ function serviceOutage(report: StatusReport, now: number): Outage | undefined {
 }
 
 /** A rollback that is stuck may already have deleted the resources of its service. */
-function stuckProcedure({ procedure }: StatusReport): Outage | undefined {
-  if (procedure?.failure === undefined || !isServiceProcedure(procedure) || hasEnded(procedure)) return undefined;
+function stuckProcedure(report: StatusReport): Outage | undefined {
+  const procedure = proceduresIn(report).find(
+    (one) => one.failure !== undefined && isServiceProcedure(one) && !hasEnded(one),
+  );
+  if (procedure === undefined) return undefined;
   return { text: `${describeProcedure(procedure)} has failed`, fix: 'fix the cause, and run: systole cluster cancel' };
 }
 

@@ -21,6 +21,7 @@ import { needNoKills } from '../../shell/kills.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
 import { remainingSteps } from './cluster-settings.ts';
 import { bothNeededStep, checkNodeName, stepsAfterRemoval, stepsToJoin } from './member-steps.ts';
+import { procedureToCancel } from './procedure-to-cancel.ts';
 
 function readRequest(kind: MemberRequest['kind'], args: readonly string[]): MemberRequest {
   const { values, positionals } = readCommandOptions(args, drainOptions, { allowPositionals: true });
@@ -126,9 +127,13 @@ async function agreesToDrain(context: Context, node: string, { drain }: MemberPl
   return false;
 }
 
-export async function cancel(context: Context): Promise<void> {
-  const { procedure } = await context.client.status();
-  if (procedure === undefined) return context.answer({ done: true }, 'no procedure is in progress');
+export async function cancel(context: Context, service?: string): Promise<void> {
+  const procedure = procedureToCancel(await context.client.status(), service);
+  if (procedure === undefined)
+    return context.answer(
+      { done: true },
+      `no procedure${service === undefined ? '' : ` of ${service}`} is in progress`,
+    );
   const name = describeProcedure(procedure);
   if (context.options.isDryRun) return context.answer({ procedure, isDryRun: true }, `would cancel ${name}`);
   if (context.terminal.isInteractive && !(await context.confirm(`Cancel ${name}?`))) return;

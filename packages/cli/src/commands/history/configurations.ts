@@ -8,10 +8,12 @@ import {
   type Configuration,
   diff,
   emptyCib,
+  hasEnded,
   maskEdits,
   maskSecrets,
   type Origin,
   originOf,
+  proceduresIn,
   withoutFacts,
 } from '@systole/cib';
 import { diffItems } from '@systole/diagnostics/decision/diff';
@@ -23,7 +25,7 @@ import { keptText } from '@systole/language/draft/protections';
 import { protectedRestore } from '@systole/language/draft/restored';
 import { fromConfiguration } from '@systole/language/model/items';
 import { printConfiguration } from '@systole/language/session';
-import { isDriven, progressOf } from '@systole/procedures/driven-record';
+import { isDriven } from '@systole/procedures/driven-record';
 import { table } from '../../render/table.ts';
 import { printWarnings } from '../../shell/admission.ts';
 import type { Context } from '../../shell/context.ts';
@@ -115,15 +117,14 @@ const nothingToUndo = (command: string, advice: string): SystoleError =>
 export async function undo(context: Context): Promise<void> {
   const { configurations: rows } = await context.client.listConfigurations();
   const live = await context.client.cib();
-  const { procedure } = live.status;
-  const runningId = procedure && isDriven(procedure) && !progressOf(procedure)?.hasEnded ? procedure.runId : undefined;
+  const running = proceduresIn(live.status).filter((one) => isDriven(one) && !hasEnded(one));
   /** The last command, if it has left nothing to undo. */
   let ineffective: { readonly command: string; readonly origin: Origin } | undefined;
   for (const { row, command, epochBefore, originsSince, isAutomatic, isInterleaved } of undoCandidates(rows)) {
     const refusal = (reason: string): SystoleError =>
       new SystoleError('refused', `the last change, "${command ?? 'unnamed'}", ${reason}`);
     if (ineffective !== undefined && isInterleaved) break;
-    if (runningId !== undefined && row.procedure?.runId === runningId)
+    if (running.some(({ runId }) => row.procedure?.runId === runId))
       throw refusal('is still in progress; to roll it back, run: systole cluster cancel');
     if (isInterleaved) throw refusal(`overlapped with another change; to revert both, ${restoreAdvice}`);
     const { configuration: earlier } = await context.client.getConfiguration({ epoch: epochBefore });

@@ -1,5 +1,5 @@
 /** `systole service add`: checks the nodes, creates a service from a recipe, and rolls back if it does not start. */
-import { mustRunOnce, recoveryClass, resourceIdOf } from '@systole/cib';
+import { mustRunOnce, proceduresIn, recoveryClass, resourceIdOf, scopeOf } from '@systole/cib';
 import { indented, sh, SystoleError } from '@systole/kernel';
 import { progressOf } from '@systole/procedures/driven-record';
 import { refused } from '@systole/procedures/run';
@@ -33,7 +33,7 @@ const explainEveryMs = 5000;
 
 export async function add(context: Context, args: readonly string[]): Promise<void> {
   const requested = readNewService(args);
-  await inTurn(context, requested.storage === undefined ? 'service-add' : 'service-replicate', (turn) =>
+  await inTurn(context, requested.storage === undefined ? 'service-add' : 'service-replicate', requested.name, (turn) =>
     addService(context, turn, requested, args),
   );
 }
@@ -130,8 +130,9 @@ async function addService(
 function explainingTheWait(context: Context, { name, settings: { check } }: ServiceRequest, ids: readonly string[]) {
   let [explainedAt, explained] = [performance.now(), ''];
   const explain = async (url: string): Promise<void> => {
-    const { resources, procedure } = await context.client.status();
-    const [node] = resources.flatMap(({ id, role, nodes }) =>
+    const status = await context.client.status();
+    const procedure = proceduresIn(status).find((one) => (scopeOf(one)?.service ?? name) === name);
+    const [node] = status.resources.flatMap(({ id, role, nodes }) =>
       role === 'Starting' && ids.includes(resourceIdOf(id)) ? nodes : [],
     );
     if (node === undefined || (procedure && progressOf(procedure)?.rollback) !== undefined) return;

@@ -28,7 +28,7 @@ export async function deploy(context: Context, args: readonly string[]): Promise
   if (extra !== undefined) throw new UsageError(`service deploy: unexpected argument "${extra}"`);
   const uptime = values['min-uptime'];
   const minUptimeMs = uptime === undefined ? undefined : durationArgument(uptime, '--min-uptime');
-  await inTurn(context, 'deploy', async (turn) => {
+  await inTurn(context, 'deploy', name, async (turn) => {
     await execute(context, awaitNeededServices(startRun(context), [name]));
     const cib = await liveCib(context);
     const plan = planRoll(cib, present(), { name, node: values.node, minUptimeMs });

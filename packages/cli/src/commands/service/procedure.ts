@@ -3,13 +3,14 @@ import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeProcedure, isServiceProcedure, maskArguments, type Procedure } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
-import { awaitFreeTurn, store, watchOrCancel } from '@systole/procedures/driven-command';
+import { watchOrCancel } from '@systole/procedures/driven-command';
 import type { DrivenClaim, Progress } from '@systole/procedures/driven-record';
 import type { Reply, Request } from '@systole/procedures/driven-requests';
 import type { Step } from '@systole/procedures/driven-steps';
 import { driveHere } from '@systole/procedures/driven/drive-here';
 import { kinds } from '@systole/services/steps/kinds';
 import type { ServiceMemory } from '@systole/services/steps/memory';
+import { ServiceTurn, storeService } from '@systole/services/steps/turn';
 import { present } from '../../host/time-zone.ts';
 import type { Context } from '../../shell/context.ts';
 import { ignoreRequestError } from '../../shell/failure.ts';
@@ -50,19 +51,21 @@ export const commandLine = (verb: string, args: readonly string[]): string =>
 export async function inTurn<Result>(
   context: Context,
   kind: string,
+  service: string,
   attempt: (turn: Turn) => Promise<Result>,
 ): Promise<Result> {
   if (context.options.isDryRun) return await attempt({ holder: undefined });
   const host = { ...hostOf(context), progress: (text: string) => announce(context, `${text} …`) };
+  const turn = new ServiceTurn(service);
   for (;;) {
     const holder = await executeOn(
       host,
-      awaitFreeTurn(startRun(context), (other) => !mayBypass(kind, other)),
+      turn.wait(startRun(context), (other) => !mayBypass(kind, other)),
     );
     try {
       return await attempt({ holder });
     } catch (error) {
-      if (holder !== undefined || !(error instanceof SystoleError) || !('procedure' in error.details)) throw error;
+      if (holder !== undefined || !turn.noteRefusal(error)) throw error;
     }
   }
 }
@@ -110,7 +113,7 @@ export async function runService(
     }
     const run = startRun(context);
     try {
-      await executeOn(host, store(run, claim));
+      await executeOn(host, storeService(run, claim));
     } catch (error) {
       // An ACL may allow the removal of a service, but no procedures.
       if (!(error instanceof SystoleError) || error.code !== 'permission' || claim.kind !== 'service-remove')

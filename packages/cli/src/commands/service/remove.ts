@@ -39,7 +39,7 @@ export async function remove(context: Context, name: string): Promise<void> {
   if (context.terminal.isInteractive && !(await context.confirm(`Stop and delete ${named.ids.join(', ')}?`))) return;
   // Only the daemons can work on the disks, so a service with a volume must wait for the turn.
   const kind = named.volume === undefined ? 'service-remove' : 'service-remove-volume';
-  await inTurn(context, kind, async (turn) => {
+  await inTurn(context, kind, name, async (turn) => {
     const [cib, status] = [await liveCib(context), await context.client.status()];
     const service = serviceNamed(cib.configuration, name);
     const { ids } = service;

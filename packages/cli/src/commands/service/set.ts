@@ -27,7 +27,9 @@ export async function set(context: Context, args: readonly string[]): Promise<vo
   const outcomes: Outcome[] = [];
   if (storage !== undefined)
     outcomes.push(
-      await inTurn(context, 'service-replicate', (turn) => replicate(context, turn, name, [storage, protection], args)),
+      await inTurn(context, 'service-replicate', name, (turn) =>
+        replicate(context, turn, name, [storage, protection], args),
+      ),
     );
   if (protection !== undefined && (storage === undefined || existing.volume !== undefined))
     outcomes.push(await protect(context, name, protection));
@@ -37,7 +39,7 @@ export async function set(context: Context, args: readonly string[]): Promise<vo
   if (named.size === 0 && outcomes.length > 0)
     return context.answer({ service: name, ...outcomes.at(-1)?.facts, changed: hasChangedVolume }, report);
   if (hasChangedVolume) context.remark(report);
-  await inTurn(context, 'service-set', async (turn) => {
+  await inTurn(context, 'service-set', name, async (turn) => {
     const cib = await liveCib(context);
     if (cib.header.hasQuorum !== true) throw new SystoleError('noQuorum', '"service set" requires quorum');
     const service = serviceNamed(cib.configuration, name);

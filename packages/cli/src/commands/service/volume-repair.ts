@@ -36,7 +36,7 @@ export async function replaceCopy(
   given: Replacement,
 ): Promise<void> {
   const request = { ...given, device: readDevice(given.device) };
-  await inTurn(context, 'service-replace-copy', async (turn) => {
+  await inTurn(context, 'service-replace-copy', request.name, async (turn) => {
     const { input, steps } = await prepare(context, request);
     const facts = { service: request.name, changed: true, node: request.to, disk: input.copy.disk };
     if (context.options.isDryRun) return context.answer(facts, `The command would:${indented(steps)}`);

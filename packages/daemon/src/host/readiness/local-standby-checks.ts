@@ -10,6 +10,7 @@ import { ProcessRunner } from '@systole/linux/processes/process-runner';
 import { type DigestCache, FileScan } from '@systole/machine/survey/file-facts';
 import { configuredServices, mountedDirectories } from '@systole/machine/units/configured-services';
 import { checksOn, type ConfiguredCheck } from '@systole/status/standby/configured-checks';
+import { sharedRuns } from '../runtime/shared-runs.ts';
 
 /** The default timeout of a resource operation. */
 const commandTimeoutMs = 20_000;
@@ -31,6 +32,8 @@ export interface LocalCheckParts {
 }
 
 export class LocalStandbyChecks {
+  /** The results of a round that starts after this call. */
+  readonly fresh = sharedRuns((): Promise<StandbyReport> => this.#round());
   readonly #parts: LocalCheckParts;
   readonly #runner: ProcessRunner;
   readonly #onEnded = new Map<string, (ended: ProcessEnded) => void>();
@@ -38,25 +41,11 @@ export class LocalStandbyChecks {
   #listed: { readonly cib: Cib; readonly checks: readonly ConfiguredCheck[] } | undefined;
   #latest: StandbyReport | undefined;
   #digests: DigestCache = new Map();
-  #running: Promise<unknown> = Promise.resolve();
-  #queued: Promise<StandbyReport> | undefined;
   #current: { readonly check: ConfiguredCheck; readonly since: number } | undefined;
 
   constructor(parts: LocalCheckParts) {
     this.#parts = parts;
     this.#runner = new ProcessRunner((ended) => this.#onEnded.get(ended.id)?.(ended), undefined, parts.launch);
-  }
-
-  /** The results of a round that starts after this call. Only one round runs at a time. */
-  fresh(): Promise<StandbyReport> {
-    if (this.#queued !== undefined) return this.#queued;
-    const round = this.#running.then(() => {
-      this.#queued = undefined;
-      return this.#round();
-    });
-    this.#queued = round;
-    this.#running = Promise.allSettled([round]);
-    return round;
   }
 
   /** Fresh results if they are ready in time, and otherwise those of the last round. */

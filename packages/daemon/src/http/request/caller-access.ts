@@ -14,10 +14,11 @@ import {
   isAclEnabled,
   maskCommandLine,
   maskSecrets,
+  proceduresIn,
   readableCib,
   refusalText,
   resourceIdOf,
-  withProcedure,
+  withProcedures,
 } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import { defined } from '@systole/kernel';
@@ -61,12 +62,10 @@ export class CallerAccess {
   cib(): Cib {
     const { cib } = this.#backend.node;
     if (!this.isBound) return cib;
-    // No permission can select the procedure, which may describe any part of the configuration.
-    const procedure = this.readsAll ? cib.status.procedure : undefined;
-    return withProcedure(
-      readableCib(cib, this.caller),
-      procedure && (this.writesAll ? procedure : maskSecrets(procedure)),
-    );
+    // No permission can select a procedure, which may describe any part of the configuration.
+    const procedures = this.readsAll ? proceduresIn(cib.status) : [];
+    const isMasked = procedures.length > 0 && !this.writesAll;
+    return withProcedures(readableCib(cib, this.caller), isMasked ? maskSecrets(procedures) : procedures);
   }
 
   /** The current configuration, filtered by the caller's permissions. */
@@ -132,7 +131,7 @@ export class CallerAccess {
     const isVisible = ({ resource }: { readonly resource: string }): boolean => isKnown(resource);
     const text = `${this.caller.user} is shown only what the roles allow; there may be more`;
     return this.#backend.status.part(
-      ({ procedure, quorumEnding, ...report }) => ({
+      ({ procedure, concurrent: _concurrent, quorumEnding, ...report }) => ({
         ...report,
         nodes: report.nodes
           .filter(({ name }) => nodes.has(name))

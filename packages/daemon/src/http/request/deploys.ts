@@ -1,6 +1,6 @@
 /** Deploys from the console: their preview, and their progress. The daemons drive the procedure, as for `service deploy`. */
 import type { DeployProgress, Draft, PlanStep } from '@systole/api';
-import { diff, formatVersion, type Procedure, withProcedure } from '@systole/cib';
+import { diff, formatVersion, type Procedure } from '@systole/cib';
 import type { DraftPlan } from '@systole/diagnostics/questions/plan-draft';
 import { defined, SystoleError } from '@systole/kernel';
 import { commandOf, effectOf } from '@systole/language/edits/remedies';
@@ -38,11 +38,8 @@ export async function planDeploy(
   const service = serviceNamed(cib.configuration, name);
   const request = { name };
   const { nodes } = planRoll(cib, present, request);
-  const { procedure } = cib.status;
-  // A procedure that has ended keeps the turn for a few seconds, only so that its result can be read.
-  const free =
-    procedure !== undefined && progressOf(procedure)?.hasEnded === true ? withProcedure(cib, undefined) : cib;
-  const after = beginDeploy(free, present, request, { runId, user: access.caller.user, node: node.self });
+  const author = { runId, user: access.caller.user, node: node.self };
+  const after = beginDeploy(cib, present, request, author, node.mayRunProceduresConcurrently);
   const { all, blocking } = releaseProblems(service, problems, failures, stateOf(cib, present));
   const { isCloned } = service;
   const steps = (isCloned ? nodes : nodes.slice(0, 1)).map((one): PlanStep => ({
@@ -70,8 +67,8 @@ export async function planDeploy(
   };
 }
 
-export function deployProgress(procedure: Procedure | undefined): DeployProgress | undefined {
-  if (procedure?.kind !== 'deploy') return undefined;
+export function deployProgress(procedure: Procedure): DeployProgress | undefined {
+  if (procedure.kind !== 'deploy') return undefined;
   const progress: Progress<ServiceMemory> | undefined = progressOf(procedure);
   if (progress === undefined) return undefined;
   const { hasEnded, rollback, memory, warnings = [] } = progress;

@@ -9,7 +9,7 @@ import type { ConsoleCeiling, Done, DoRequest, Draft, Plan, RequestOutcome, Reso
 import { type AccessRequest, applyChange, formatVersion } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import type { DraftPlan } from '@systole/diagnostics/questions/plan-draft';
-import { commandAfter } from '@systole/diagnostics/history/undo-candidates';
+import { commandAfter, hasOverlapped } from '@systole/diagnostics/history/undo-candidates';
 import { wantedByDraft } from '@systole/diagnostics/outcome/wanted-by-draft';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { defined, ok } from '@systole/kernel';
@@ -232,6 +232,11 @@ export class DraftActions {
     if (later !== undefined) {
       const message =
         'the configuration has been changed since, and the undo would revert that too; to go back anyway, use the list of changes on the Configuration page';
+      return { ok: false, code: 'conflict', message };
+    }
+    if ('through' in draft && hasOverlapped(configurationRows({ node }), draft.through)) {
+      const message =
+        'this change overlapped with another one, and the undo would revert that too; to go back anyway, use the list of changes on the Configuration page';
       return { ok: false, code: 'conflict', message };
     }
     const report = await status.current();

@@ -1,19 +1,22 @@
 /** The configuration that `undo` and `history restore` go back to, for the shell and the console. */
 import type { ConfigurationRow, UndoRequest } from '@systole/api';
 import {
+  type Change,
   type Configuration,
   type ConfigurationRecord,
   earlierConfigurations,
+  hasEnded,
   maskCommandLine,
   originOf,
   type Procedure,
+  proceduresIn,
 } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
 import { rolledBack } from '@systole/language/draft/agent-state';
 import { withDataRecords } from '@systole/language/draft/data-records';
 import { protectedRestore } from '@systole/language/draft/restored';
 import { LanguageProblem } from '@systole/language/text/problem';
-import { isDriven, progressOf } from '@systole/procedures/driven-record';
+import { isDriven } from '@systole/procedures/driven-record';
 import type { Backend } from './backend.ts';
 
 interface Refusal {
@@ -46,17 +49,28 @@ export const configurationRows = ({ node }: Pick<Backend, 'node'>): readonly Con
 function rowOf({ inverse, ...record }: ConfigurationRecord): ConfigurationRow {
   // A record may have been stored by a release that masked less.
   const row = record.command === undefined ? record : { ...record, command: maskCommandLine(record.command) };
-  const edit = inverse.edits.find(({ path }) => path[0] === 'status' && path[1] === 'procedure');
-  if (edit?.type !== 'set') return row;
-  const { runId, command } = (edit.before ?? edit.after) as unknown as Procedure;
-  return { ...row, procedure: { runId, command: maskCommandLine(command) } };
+  const procedure = editedProcedure(inverse);
+  if (procedure === undefined) return row;
+  return { ...row, procedure: { runId: procedure.runId, command: maskCommandLine(procedure.command) } };
+}
+
+function editedProcedure({ edits }: Change): Procedure | undefined {
+  const [first, other] = ['procedure', 'concurrent'].map((field) =>
+    edits.find(({ path }) => path[0] === 'status' && path[1] === field),
+  );
+  const edit = first ?? other;
+  if (edit?.type !== 'set') return undefined;
+  // When the first procedure is released, another takes its place. The edit is inverted, so `after` is the released one.
+  const value = (other === undefined ? (edit.before ?? edit.after) : (edit.after ?? edit.before)) as unknown;
+  const isList = edit === other && edit.path.length === 2;
+  return isList ? Object.values(value as Readonly<Record<string, Procedure>>)[0] : (value as Procedure);
 }
 
 /** Whether a return to this configuration would revert steps of a procedure that is still in progress. */
 export function interruptsProcedure({ node }: Pick<Backend, 'node'>, epoch: number): boolean {
-  const { procedure } = node.cib.status;
-  if (procedure === undefined || !isDriven(procedure) || progressOf(procedure)?.hasEnded === true) return false;
+  const running = proceduresIn(node.cib.status).filter((one) => isDriven(one) && !hasEnded(one));
+  if (running.length === 0) return false;
   const isStep = (row: ConfigurationRow): boolean =>
-    row.version.epoch > epoch && row.procedure?.runId === procedure.runId;
+    row.version.epoch > epoch && running.some(({ runId }) => row.procedure?.runId === runId);
   return configurationRows({ node }).some(isStep);
 }

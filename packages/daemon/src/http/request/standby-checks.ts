@@ -15,6 +15,7 @@ import {
   standbyProblemsAttribute,
 } from '@systole/status/standby/published-problems';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
+import { sharedRuns } from '../../host/runtime/shared-runs.ts';
 import type { Backend } from './backend.ts';
 
 const checkEveryMs = 30_000;
@@ -23,8 +24,16 @@ const tickMs = 3000;
 
 type Cluster = Pick<Backend, 'node' | 'request' | 'wall'>;
 
-/** Returns the problems, including differences that are still tolerated. If no check is possible now, the last known ones. */
-export async function checkStandbys({ node, request, wall }: Cluster): Promise<readonly StandbyProblem[]> {
+const checks = new WeakMap<Cluster['node'], () => Promise<readonly StandbyProblem[]>>();
+
+/**
+ * Returns the problems, including differences that are still tolerated. If no check is possible now, the last known ones. A check covers
+ * all services, so concurrent callers share one that starts after their calls.
+ */
+export const checkStandbys = (cluster: Cluster): Promise<readonly StandbyProblem[]> =>
+  checks.getOrInsertComputed(cluster.node, () => sharedRuns(() => checkNow(cluster)))();
+
+async function checkNow({ node, request, wall }: Cluster): Promise<readonly StandbyProblem[]> {
   const { dc, quorum } = node.controller.state;
   if (dc === undefined || quorum !== 'held') return publishedProblems(node.cib);
   let problems: readonly StandbyProblem[] = [];

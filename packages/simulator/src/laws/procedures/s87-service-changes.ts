@@ -1,5 +1,15 @@
 /** S87: the procedure of a service takes effect completely or not at all, whatever happens to its command and its node. */
-import { type Cib, pendingOperations, resourceIdOf, soleCopyId, volumesOf, withoutOperations } from '@systole/cib';
+import {
+  type Cib,
+  type Constraint,
+  namedResources,
+  pendingOperations,
+  proceduresIn,
+  resourceIdOf,
+  soleCopyId,
+  volumesOf,
+  withoutOperations,
+} from '@systole/cib';
 import type { Progress } from '@systole/procedures/driven-record';
 import { commandLineOf, serviceOf } from '../../plan/services.ts';
 import { type ClusterSettings, serverOf } from '../../plan/settings.ts';
@@ -13,11 +23,20 @@ type Unit = Extract<WorldEvent, { type: 'unit' }>;
  * A restart that has begun is finished by the cluster. The client's markers are tags. A volume's agent records at any time
  * that its copy is the only current one; L1 checks that this record is removed again.
  */
-function definitionOf({ configuration }: Cib): string {
+export function definitionOf({ configuration }: Cib, isIncluded: (id: string) => boolean): string {
   const { resources, constraints } = withoutOperations(configuration, pendingOperations(configuration));
   const records = new Set(volumesOf(configuration).map(({ name }) => soleCopyId(name)));
-  return JSON.stringify([resources, constraints.filter(({ id }) => !records.has(id))]);
+  return JSON.stringify([
+    resources.filter(({ id }) => isIncluded(id)),
+    constraints.filter((one) => !records.has(one.id) && isIncluded(dependentOf(one))),
+  ]);
 }
+
+/** The resource whose definition a constraint is part of. */
+const dependentOf = (constraint: Constraint): string =>
+  (constraint.kind === 'order' ? constraint.then : namedResources(constraint)[0]) ?? '';
+
+export const isPartOf = (service: string, id: string): boolean => id === service || id.startsWith(`${service}-`);
 
 /** The time in which another command's edit reaches all members. */
 const EDIT_MS = 1000;
@@ -26,7 +45,9 @@ export function serviceChangesAreAtomic({ resources }: ClusterSettings): Law {
   const procedures = new ServiceProcedures();
   /** The units outside the cluster, by machine and service. */
   const units = new Map<string, Unit>();
-  const starts = new Map<string, { readonly at: number; readonly definition: string }>();
+  const starts = new Map<string, { readonly at: number; readonly cib: Cib; readonly others: Set<string> }>();
+  /** The services of the procedures, by run. */
+  const running = new Map<string, string>();
   /** The address that must not move, because the other instances get a release that clients cannot reach. */
   let guarded: string | undefined;
   let isUndisturbed = true;
@@ -42,9 +63,11 @@ export function serviceChangesAreAtomic({ resources }: ClusterSettings): Law {
   };
 
   const wrongResult = ({ command, runId, cib }: ServiceProcedure, result: Progress, world: TrueWorld) => {
-    const { at = 0, definition } = starts.get(runId) ?? {};
+    const { at = 0, cib: before = cib, others = [] } = starts.get(runId) ?? {};
+    // S115 judges the services that other procedures have changed meanwhile.
+    const isIncluded = (id: string): boolean => ![...others].some((other) => isPartOf(other, id));
     const text = commandLineOf(command);
-    const isSame = definitionOf(cib) === definition;
+    const isSame = definitionOf(cib, isIncluded) === definitionOf(before, isIncluded);
     if (result.rollback === undefined) {
       if (command.type === 'service' && command.isUnreachable === true && isUndisturbed)
         return `"${text}" has succeeded, although clients cannot reach the service`;
@@ -79,9 +102,13 @@ export function serviceChangesAreAtomic({ resources }: ClusterSettings): Law {
       return `the address leaves ${world.nameOf(event.machine)} for an instance that clients cannot reach`;
     if (event.type === 'unit' || event.type === 'service') return secondCopy(world);
     const procedure = procedures.see(event);
-    if (procedure === undefined || procedure.command.type === 'deploy') return undefined;
-    if (procedure.result !== undefined) return wrongResult(procedure, procedure.result, world);
-    starts.set(procedure.runId, { at: world.now, definition: definitionOf(procedure.cib) });
+    if (procedure === undefined) return undefined;
+    const { command, runId, cib, result } = procedure;
+    if (result !== undefined) return command.type === 'deploy' ? undefined : wrongResult(procedure, result, world);
+    running.set(runId, serviceOf(command));
+    const concurrent = proceduresIn(cib.status).flatMap((one) => (one.runId === runId ? [] : one.runId));
+    for (const other of concurrent) starts.get(other)?.others.add(serviceOf(command));
+    starts.set(runId, { at: world.now, cib, others: new Set(concurrent.flatMap((other) => running.get(other) ?? [])) });
     return undefined;
   };
   return { id: 'S87', statement: 'adding, changing or removing a service is finished or rolled back', see };

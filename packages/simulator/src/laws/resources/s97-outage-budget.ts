@@ -6,7 +6,7 @@
  * start meanwhile. The clock stops while no cluster could start the service: a service that it needs is down, or the only copy of
  * its data is.
  */
-import { pendingOperations, resourceIdOf } from '@systole/cib';
+import { pendingOperations, proceduresIn, resourceIdOf } from '@systole/cib';
 import { progressOf } from '@systole/procedures/driven-record';
 import { type ClientService, clientServices } from '../../plan/client-services.ts';
 import type { Fault } from '../../plan/fault.ts';
@@ -165,8 +165,7 @@ function staysWithinBudget(settings: ClusterSettings, client: ClientService): La
     const command = serviceCommandIn(event);
     if (command?.type === 'service' && command.resource === name) for (const one of command.needs ?? []) needs.add(one);
     if (event.type === 'cib') {
-      const { procedure } = event.cib.status;
-      const isRunning = procedure !== undefined && progressOf(procedure)?.hasEnded !== true;
+      const isRunning = proceduresIn(event.cib.status).some((one) => progressOf(one)?.hasEnded !== true);
       isBusy = isRunning || pendingOperations(event.cib.configuration).length > 0;
     }
     if (now < sampledAt + SAMPLE_MS) return undefined;

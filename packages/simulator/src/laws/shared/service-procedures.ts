@@ -1,5 +1,5 @@
 /** Follows the operator's service commands through their procedures, also after a command has been killed. */
-import type { Cib } from '@systole/cib';
+import { type Cib, type Procedure, proceduresIn } from '@systole/cib';
 import { type Progress, progressOf } from '@systole/procedures/driven-record';
 import type { ServiceCommand, VolumeCommand } from '../../plan/operator-command.ts';
 import { commandLineOf } from '../../plan/services.ts';
@@ -31,15 +31,22 @@ export class ServiceProcedures {
   see(event: WorldEvent): ServiceProcedure | undefined {
     const given = serviceCommandIn(event);
     if (given !== undefined) this.#commands.set(`${machineName(given.node)} ${commandLineOf(given)}`, given);
-    const procedure = event.type === 'cib' ? event.cib.status.procedure : undefined;
-    if (event.type !== 'cib' || procedure === undefined) return undefined;
+    if (event.type !== 'cib') return undefined;
+    // One change begins or ends only one procedure.
+    return proceduresIn(event.cib.status)
+      .values()
+      .map((one) => this.#changeOf(one, event.cib))
+      .find((one) => one !== undefined);
+  }
+
+  #changeOf(procedure: Procedure, cib: Cib): ServiceProcedure | undefined {
     const { runId, holder } = procedure;
     const isNew = !this.#runs.has(runId);
     const command = isNew ? this.#commands.get(`${holder} ${procedure.command}`) : this.#runs.get(runId);
     const result = progressOf(procedure);
     if (command === undefined || (!isNew && result?.hasEnded !== true)) return undefined;
     this.#runs.set(runId, isNew ? command : undefined);
-    return { command, runId, cib: event.cib, ...(!isNew && result && { result }) };
+    return { command, runId, cib, ...(!isNew && result && { result }) };
   }
 }
 
