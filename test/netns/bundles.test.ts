@@ -181,7 +181,7 @@ property fencing-enabled=true systole-bundles=true`;
     await reconnected(lab, 'web-0', () => machine.run('podman', 'kill', 'web-podman-0'));
     expect(await page(lab, address)).toMatch(/^web-0 /);
 
-    await lab.systole('n1', '--wait', 'configure', 'property', 'systole-bundles=false');
+    await lab.systole('n1', '--force', '--wait', 'configure', 'property', 'systole-bundles=false');
     expect(await containers(lab, host)).toBe('');
 
     const bare =
