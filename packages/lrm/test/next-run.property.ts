@@ -3,8 +3,8 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { delayToNextRun } from '../src/next-run.ts';
 
-test('a run is never late, and early by less than a quarter of its interval and half a second', () => {
-  fc.assert(
+test('a run is never late, and early by less than a quarter of its interval and half a second', async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.integer({ min: 1, max: 60_000 }), (now, intervalMs) => {
       const earlyMs = intervalMs - delayToNextRun(instant(now), intervalMs);
       expect(earlyMs).toBeGreaterThanOrEqual(0);

@@ -22,6 +22,8 @@ export interface ResidentEvents {
   readonly ready: () => void;
   readonly message: (reply: Exclude<ResidentReply, { readonly type: 'pong' }>) => void;
   readonly stalled: () => void;
+  /** It has answered a ping. */
+  readonly responded: () => void;
   /** The last event. */
   readonly lost: () => void;
   readonly isBusy: () => boolean;
@@ -41,7 +43,8 @@ export class ResidentProcess {
   readonly #events: ResidentEvents;
   readonly #pid: number | undefined;
   readonly #input: Writable | undefined;
-  readonly #pingTimer = new RunningTimeout(() => this.#ping());
+  /** If the daemon itself was busy, the reply is still in the pipe when the timer fires. */
+  readonly #pingTimer = new RunningTimeout(() => void setImmediate(() => this.#ping()));
   #state: 'starting' | 'ready' | 'killed' | 'over' = 'starting';
   #isSupervised = false;
   /** Undefined unless a ping is unanswered. */
@@ -76,8 +79,12 @@ export class ResidentProcess {
     return this.#state === 'ready';
   }
 
+  get #isDead(): boolean {
+    return this.#state === 'killed' || this.#state === 'over';
+  }
+
   send(request: ResidentRequest): void {
-    if (this.#state === 'killed' || this.#state === 'over') return;
+    if (this.#isDead) return;
     this.#input?.write(`${JSON.stringify(request)}\n`);
     if (this.#isSupervised) return;
     this.#isSupervised = true;
@@ -85,7 +92,7 @@ export class ResidentProcess {
   }
 
   kill(reason: string): void {
-    if (this.#state === 'killed' || this.#state === 'over') return;
+    if (this.#isDead) return;
     this.#state = 'killed';
     this.#errorOutput = reason;
     if (this.#pid !== undefined) sendSignal(this.#pid, 'SIGKILL');
@@ -108,9 +115,11 @@ export class ResidentProcess {
   }
 
   #receive(reply: ResidentReply): void {
-    if (this.#state === 'killed' || this.#state === 'over') return;
-    if (reply.type === 'pong') this.#silentMs = undefined;
-    else this.#events.message(reply);
+    if (this.#isDead) return;
+    if (reply.type === 'pong') {
+      this.#silentMs = undefined;
+      this.#events.responded();
+    } else this.#events.message(reply);
     if (this.#state === 'starting') {
       this.#state = 'ready';
       this.#events.ready();
@@ -121,6 +130,7 @@ export class ResidentProcess {
   }
 
   #ping(): void {
+    if (this.#isDead) return;
     this.#isSupervised = false;
     if (this.#silentMs === undefined) {
       this.#silentMs = 0;

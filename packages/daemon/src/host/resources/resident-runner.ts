@@ -159,6 +159,10 @@ export class ResidentRunner {
       stalled: () => {
         for (const call of this.#calls.values()) call.isDisturbed ||= call.state === 'running';
       },
+      // A start or stop has long timeouts, so it recovers from a stall, and a later failure is its own.
+      responded: () => {
+        for (const call of this.#calls.values()) call.isDisturbed &&= !call.changesResource;
+      },
       lost: () => {
         this.#process = undefined;
         for (const call of this.#calls.values().toArray()) {

@@ -116,6 +116,19 @@ test.each([
   expect([sent.at(-1), ended]).toMatchObject([{ type: 'call', call: 2, timeoutMs }, []]);
 });
 
+test.each([
+  { operation: 'monitor', hasRecovered: true, isRepeated: true },
+  { operation: 'start', hasRecovered: false, isRepeated: true },
+  { operation: 'start', hasRecovered: true, isRepeated: false },
+])('a failure after a stall: %o', async ({ operation, hasRecovered, isRepeated }) => {
+  const { events, answer, sent, ended } = begin(operation);
+  events().stalled();
+  if (hasRecovered) events().responded();
+  answer(1);
+  await pass(0);
+  expect([sent.length, ended.length]).toEqual(isRepeated ? [2, 0] : [1, 1]);
+});
+
 test('a cancellation wins over a repeat', async () => {
   const { events, run, runner, id, endProgram, ended, sent } = begin('monitor');
   run();
