@@ -122,8 +122,9 @@ describe('on Debian 13', skipIf(tooSlow, notHere), () => {
       (one) => one.exec(created) ?? [],
     );
     expect(advice).toContain('5405');
+    await Promise.all(nodes.map((node) => sh(node, advice)));
     await sh('n2', `systole cluster join ${token} --address ${lab.address('n2')}`);
-    await Promise.all(nodes.map((node) => sh(node, `${advice} && systole cluster start`)));
+    await Promise.all(nodes.map((node) => sh(node, 'systole cluster start')));
     await lab.settled(nodes);
   });
 

@@ -8,6 +8,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { detectPlatform } from '../src/host/platform.ts';
 import { parseCorosyncConf } from '../../takeover/src/corosync-conf.ts';
 import { corosyncGrace } from '../../takeover/src/corosync-grace.ts';
+import { freePort } from './commands/cluster/free-port.ts';
 
 const dmi = 'sys/class/dmi/id';
 const azure = { [`${dmi}/chassis_asset_tag`]: '7783-7084-3265-9085-8269-3286-77\n' };
@@ -41,10 +42,21 @@ test.for([
   expect(detectPlatform(machine(files))).toBeUndefined();
 });
 
-test('cluster init prints the grace period, and writes it for the daemon', { timeout: 120_000 }, () => {
+test('cluster init prints the grace period, and writes it for the daemon', { timeout: 120_000 }, async () => {
   const root = machine(azure);
   const program = fileURLToPath(new URL('../bin/systole.js', import.meta.url));
-  const words = ['cluster', 'init', '--name', 'shop', '--corosync', '--dir', root];
+  const words = [
+    'cluster',
+    'init',
+    '--name',
+    'shop',
+    '--address',
+    '127.0.0.1',
+    '--port',
+    String(await freePort()),
+    '--dir',
+    root,
+  ];
   const env = { ...process.env, SYSTOLE_SYSTEM_ROOT: root };
   const { stdout } = spawnSync(process.execPath, [program, ...words], { encoding: 'utf8', env });
   expect(stdout).toContain('(Microsoft Azure), so the cluster starts with fencing-grace=35s');

@@ -32,7 +32,7 @@ export const initOptions = [
     'multicast group for cluster traffic (default: 239.255.77.1; unicast with --start or --watchdog)',
   ],
   ['--peers A,B,…', 'use unicast instead of multicast; list the IP addresses of all nodes'],
-  ['--port N', 'UDP port for cluster traffic (default: 5405)'],
+  ['--port N', 'UDP port for cluster traffic, and TCP port for joining machines (default: 5405)'],
   ['--corosync', 'send cluster traffic through Corosync, using the addresses in corosync.conf'],
   [
     '--fencing-grace DURATION',

@@ -10,7 +10,7 @@
   register: systole_created
   changed_when: true
   failed_when: false
-  # The output contains the cluster key.
+  # The output contains a join token.
   no_log: true
 
 - name: Report why the first node could not be created

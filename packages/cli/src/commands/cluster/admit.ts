@@ -48,7 +48,7 @@ export async function openInvitation(
   await startOffer(node.file, { ...invitation, keyFile: node.keyFile, key: node.key });
   const rules = localFirewallRules(port);
   if (rules.length > 0) context.remark(`note: a firewall is active. ${firewallAdvice('this machine', port, rules)}`);
-  const token = writeInvitation(invitation, true);
+  const token = writeInvitation(invitation, 'enrolling');
   const text =
     `Keep this token secret. It is valid for ${lifetime}, or until this machine reboots; "systole cluster invite" prints a new one.\n` +
     `After its first use as an argument, it lasts at most ${exposedLifetimeMs / 60_000} minutes. Without the argument, the command prompts for it.\n` +

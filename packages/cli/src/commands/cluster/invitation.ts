@@ -11,10 +11,10 @@ import { connect, type TLSSocket } from 'node:tls';
 import { SystoleError } from '@systole/kernel';
 import { durationArgument } from '../../shell/arguments.ts';
 import { UsageError } from '../../shell/failure.ts';
-import { PORT } from './join-token.ts';
+import { PORT, TOKEN_MARK } from './join-token.ts';
 
-const mark = 'systole-once1.';
-const reusableMark = 'systole-join1.';
+/** The prefixes of the tokens of `cluster token`, of `cluster invite`, and of a `cluster init` that only writes the files. */
+const marks = { once: 'systole-once1.', enrolling: 'systole-join1.', initial: TOKEN_MARK } as const;
 /** Pre-shared keys are bound to SHA-256, so the default cipher with SHA-384 cannot be used. */
 export const tlsOptions = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const;
 export const connectionTimeoutMs = 10_000;
@@ -61,12 +61,16 @@ export const newInvitation = (host: string, port: number, lifetimeMs: number): I
   expiresAt: new Date(Date.now() + lifetimeMs).toISOString(),
 });
 
-export const writeInvitation = (invitation: Invitation, canReuse = false): string =>
-  (canReuse ? reusableMark : mark) + Buffer.from(JSON.stringify(invitation)).toString('base64url');
+export const writeInvitation = (invitation: Invitation, kind: keyof typeof marks = 'once'): string =>
+  marks[kind] + Buffer.from(JSON.stringify(invitation)).toString('base64url');
 
-export const isInvitation = (text: string): boolean => text.startsWith(mark);
+export const isInvitation = (text: string): boolean => text.startsWith(marks.once);
 
-export const isReusable = (text: string): boolean => text.startsWith(reusableMark);
+/** A token with this prefix either contains the cluster key, or the secret that is exchanged for it. */
+export const isInitial = (text: string): boolean =>
+  text.startsWith(marks.initial) && Buffer.from(text.slice(marks.initial.length), 'base64url').includes('"secret":');
+
+export const isReusable = (text: string): boolean => text.startsWith(marks.enrolling);
 
 export function readInvitation(text: string): Invitation {
   try {
@@ -123,7 +127,7 @@ export async function dial(invitation: Invitation): Promise<TLSSocket> {
   }
 }
 
-/** Exchanges a single-use token for the real one. */
+/** Exchanges a token for the real one. */
 export async function redeem(text: string): Promise<string> {
   const invitation = readInvitation(text);
   const { host, port, expiresAt } = invitation;

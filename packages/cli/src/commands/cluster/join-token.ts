@@ -42,7 +42,7 @@ export interface Token {
   readonly watchdogS?: number;
 }
 
-const TOKEN_MARK = 'systole1.';
+export const TOKEN_MARK = 'systole1.';
 
 export const writeToken = (token: Token): string =>
   TOKEN_MARK + Buffer.from(JSON.stringify(token)).toString('base64url');

@@ -1,6 +1,6 @@
 /** `systole cluster init`, `join` and `token`: sets up a machine as a cluster node. */
 import { join as joinPath } from 'node:path';
-import { counted, formatDuration } from '@systole/kernel';
+import { counted, formatDuration, SystoleError } from '@systole/kernel';
 import { initOptions, joinOptions, tokenOptions } from '../../options/cluster.ts';
 import { durationArgument } from '../../shell/arguments.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
@@ -11,6 +11,8 @@ import { UsageError } from '../../shell/failure.ts';
 import { readSecret } from '../../shell/secret-input.ts';
 import { detectPlatform } from '../../host/platform.ts';
 import {
+  type Invitation,
+  isInitial,
   isInvitation,
   isReusable,
   newInvitation,
@@ -23,6 +25,7 @@ import {
 import {
   hostOf,
   namesNoNode,
+  type NodeFiles,
   readNode,
   readToken,
   shortHostName,
@@ -35,7 +38,7 @@ import { newKey } from './key-file.ts';
 import { withLocalAddress } from './local-address.ts';
 import { checkMachine, DIRECTORY, networkNotes, type NodeValues, writeNodeFiles } from './node-files.ts';
 import { preflight } from './preflight.ts';
-import { revokeOffers, startOffer } from './token-server.ts';
+import { exposedLifetimeMs, revokeOffers, startOffer } from './token-server.ts';
 import { resetWarning } from './watchdog-setup.ts';
 
 /** Default multicast group, from the administratively scoped range (RFC 2365). */
@@ -68,22 +71,54 @@ export async function init(context: Context, args: readonly string[]): Promise<v
   };
   if (token.isTwoNode === true && token.nodes?.length !== 2)
     throw new UsageError('--two-node requires exactly two node names: --nodes NAME,NAME');
-  const file = await setUp(context, token, values, false);
+  // Over Corosync, the port only serves the token.
+  const { port: _port, ...portless } = values;
+  const file = await setUp(context, token, token.isOverCorosync === true ? portless : values, false);
   if (file === undefined) return;
-  const text = writeToken(withFirstNode(token, values.node ?? shortHostName()));
+  const { text, expiresAt } = await offerInitialToken(file, withFirstNode(token, values.node ?? shortHostName()));
   context.answer(
     {
       cluster: token.cluster,
       configuration: file,
       token: text,
+      expiresAt,
       ...(grace === undefined ? {} : { fencingGraceMs: grace.ms }),
     },
     (grace === undefined ? '' : `${grace.text}\n`) +
       `This machine is the first node of cluster ${token.cluster}. Start it with: systole cluster start\n` +
       (namesNoNode(token) ? 'Then add the name of each additional machine here: systole cluster add NAME\n' : '') +
-      `On each additional machine, run (keep the token secret):\n  systole cluster join ${text}${token.isOverCorosync === true ? '' : ' --address ITS-ADDRESS'}`,
+      `Keep this token secret. It is valid for ${initialLifetime}, and for ${exposedLifetimeMs / 60_000} minutes after its first use; "systole cluster token" prints a new one.\n` +
+      `On each additional machine, which must reach TCP port ${token.port} of this one, run:\n  systole cluster join ${text}${token.isOverCorosync === true ? '' : ' --address ITS-ADDRESS'}`,
   );
 }
+
+const initialLifetime = '24h';
+
+/** Returns a token that the other machines exchange for `real`, so that the cluster key is never on a command line. */
+async function offerInitialToken(
+  file: string,
+  real: Token,
+): Promise<{ readonly text: string; readonly expiresAt: string }> {
+  try {
+    const node = await readNode(file);
+    const invitation = invitationOf(node, real.port, initialLifetime);
+    const { keyFile, key } = node;
+    await startOffer(file, { ...invitation, token: writeToken(real), isRepeatable: true, keyFile, key });
+    return { text: writeInvitation(invitation, 'initial'), expiresAt: invitation.expiresAt };
+  } catch (error) {
+    if (!(error instanceof SystoleError)) throw error;
+    throw new SystoleError(
+      error.code,
+      `this machine is now the first node of cluster ${real.cluster}, but has no join token: ${error.message}. For a token, run: systole cluster token`,
+      { cause: error },
+    );
+  }
+}
+
+const invitationOf = (node: NodeFiles, port: number, lifetime: string): Invitation => ({
+  ...newInvitation(hostOf(node), port, readLifetime(lifetime)),
+  ...(node.settings.messaging === 'corosync' && { isOverCorosync: true }),
+});
 
 /**
  * The initial `fencing-grace`: from `--fencing-grace`, or else the platform's default. Undefined on a physical machine.
@@ -124,9 +159,10 @@ export async function join(context: Context, args: readonly string[]): Promise<v
     isInvitation(text) && readInvitation(text).isOverCorosync !== true
       ? await withLocalAddress(context, values)
       : values;
-  if (isInvitation(text) && context.options.isDryRun)
-    return context.answer({ isDryRun: true }, 'would join the cluster; the single-use token has not been used');
-  const token = readToken(isInvitation(text) ? await redeem(text) : text);
+  const isKeyless = isInvitation(text) || isInitial(text);
+  if (isKeyless && context.options.isDryRun)
+    return context.answer({ isDryRun: true }, 'would join the cluster; the token has not been used');
+  const token = readToken(isKeyless ? await redeem(text) : text);
   const file = await setUp(context, token, placed, true);
   if (file === undefined) return;
   context.answer(
@@ -163,14 +199,10 @@ export async function token(context: Context, args: readonly string[]): Promise<
     const revoked = await revokeOffers(file);
     return context.answer({ revoked }, revoked === 0 ? 'no token is open' : `revoked ${counted(revoked, 'token')}`);
   }
-  const real = tokenOf(node);
-  const invitation = {
-    ...newInvitation(hostOf(node), readPort(values.port), readLifetime(values.expires ?? '15m')),
-    ...(real.isOverCorosync === true && { isOverCorosync: true as const }),
-  };
+  const invitation = invitationOf(node, readPort(values.port), values.expires ?? '15m');
   if (context.options.isDryRun) throw new DryRunStop();
   const { host, port, expiresAt } = invitation;
-  await startOffer(file, { ...invitation, token: writeToken(real), keyFile: node.keyFile, key: node.key });
+  await startOffer(file, { ...invitation, token: writeToken(tokenOf(node)), keyFile: node.keyFile, key: node.key });
   context.remark(`valid once, until ${expiresAt}; the new machine must be able to reach TCP port ${port} of ${host}`);
   context.answer({ token: writeInvitation(invitation), expiresAt }, writeInvitation(invitation));
 }

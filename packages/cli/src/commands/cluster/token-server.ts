@@ -1,7 +1,7 @@
 /**
  * The inviting node's side of join tokens: a background process that serves all tokens on one port, and exits with the last.
- * It gives the cluster key to the first client of a single-use token. For an invitation, it adds one machine after another
- * (`enrollment.ts`).
+ * It gives the cluster key to the first client of a single-use token, and to each client of the token of `cluster init`. For an
+ * invitation, it adds one machine after another (`enrollment.ts`).
  *
  * A command leaves a new token in a private file. The process takes it from there, and keeps the secret only in memory. The
  * token is valid while its marker file exists, until it expires or the cluster key changes.
@@ -25,8 +25,10 @@ const handoverMs = 5000;
 export const exposedLifetimeMs = 15 * 60_000;
 
 export interface Offer extends Invitation {
-  /** What a single-use token is exchanged for. */
+  /** What the token is exchanged for. Absent for an invitation. */
   readonly token?: string;
+  /** Other machines may repeat the exchange, for `exposedLifetimeMs`. */
+  readonly isRepeatable?: true;
   readonly keyFile: string;
   /** The content of that file when the token was issued. */
   readonly key: string;
@@ -116,7 +118,8 @@ export async function serveOffers(
     const id = ids.get(socket);
     const offer = open(id);
     if (offer?.token !== undefined) {
-      drop(offer);
+      if (offer.isRepeatable === true) shorten(id);
+      else drop(offer);
       socket.setTimeout(connectionTimeoutMs, () => socket.destroy()).end(offer.token);
       return;
     }
