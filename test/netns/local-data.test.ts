@@ -78,7 +78,11 @@ describe('local data', skipIf(tooSlow, notHere, needs('dpkg-deb', '/lib/systemd/
     await cluster.sh('n2', 'sync');
 
     await cluster.lab.machine('n2').powerOff();
-    await expect.poll(status, poll).toContain('waiting for n2, which has the only copy of the data and is offline');
+    // Without fencing, recovery first waits for the units' stop timeout.
+    const afterStopTimeout = { ...poll, timeout: 2 * poll.timeout };
+    await expect
+      .poll(status, afterStopTimeout)
+      .toContain('waiting for n2, which has the only copy of the data and is offline');
     await expect.poll(() => outputOf('n1', 'systole resource locate idle'), poll).toMatch(/n[13]/u);
     expect([await startsOn('n1'), await startsOn('n3')]).toEqual(['', '']);
 
