@@ -178,7 +178,7 @@ describe('services of Pacemaker, sbd and systemd', skipIf(reason), () => {
     await machine('n1').tryRun(['crm_resource', '--wait'], { timeoutMs: 5 * minutes });
     const first = await systole('n1', '--json', 'begin');
     const { token } = JSON.parse(first.stdout) as { readonly token: string };
-    for (const node of ['n2', 'n3']) await machine(node).run('systole', 'takeover', 'begin', token);
+    for (const node of ['n2', 'n3']) await machine(node).run('sh', '-c', 'echo "$0" | systole takeover begin -', token);
     await lab.settled(nodes, 3 * minutes);
   }, 20 * minutes);
 

@@ -79,7 +79,7 @@ export async function begin(context: Context, [text]: readonly string[]): Promis
   context.answer(
     { cluster: settings.cluster, configuration: file, nodes: settings.nodes, token },
     text === undefined
-      ? `This machine is now a node of the new cluster ${settings.cluster}. Pacemaker is still managing the services.\nOn ${others.join(', ')}, run (keep the token secret):\n  systole takeover begin ${token}\nThen, on any node, run systole takeover watch or systole takeover switch`
+      ? `This machine is now a node of the new cluster ${settings.cluster}. Pacemaker is still managing the services.\nOn ${others.join(', ')}, run "systole takeover begin -" and paste this token, which contains the cluster key:\n  ${token}\nThen, on any node, run systole takeover watch or systole takeover switch`
       : `This machine is now a node of the new cluster ${settings.cluster}. Pacemaker is still managing the services.`,
   );
 }
