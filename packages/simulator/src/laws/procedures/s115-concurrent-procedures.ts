@@ -35,6 +35,9 @@ export function proceduresAreIndependent({ resources }: ClusterSettings): Law {
     if (command === undefined) return overlap(cib);
     const own = serviceOf(command);
     results.delete(own);
+    // A removal also deletes the constraints with which other services refer to this one.
+    if (command.type === 'service' && command.verb === 'remove')
+      for (const [other, text] of results) if (text.includes(`"${own}`)) results.delete(other);
     if (result === undefined) return overlap(cib);
     const definition = (service: string): string => definitionOf(cib, (id) => isPartOf(service, id));
     const concurrent = proceduresIn(cib.status)
