@@ -49,7 +49,7 @@ async function join(administrator: Administrator, node: string, address: string)
   const [, , printToken = '', joinCluster = '', start = '', online = ''] = manual('nodes', 'Add a node', own);
   const member = otherThan(administrator, node);
   const [token = ''] = /systole-once1\.\S+/u.exec(await administrator.run(member, printToken)) ?? [];
-  await administrator.run(node, joinCluster.replace('TOKEN', token));
+  await administrator.run(node, `echo ${token} | ${joinCluster.replace('cluster join', 'cluster join -').trim()}`);
   await administrator.run(node, start);
   await administrator.lab.settled([member, node]);
   await administrator.run(member, `systole cluster diff\n${online}`);
