@@ -114,7 +114,7 @@ export class Run {
 
   /** Records the kills on a node between two observations. A daemon that has restarted no longer reports them. */
   recordKills(node: string, before: Observation, now: Observation): void {
-    const killed = killedPrograms(before.status, now.status, (_, where) => where === node);
+    const killed = killedPrograms(before, now.status, (_, where) => where === node);
     this.killed = [...new Set([...this.killed, ...killed])];
   }
 

@@ -30,22 +30,41 @@ export interface DataRecord {
   readonly declared: 'local' | 'shared' | undefined;
 }
 
-/** By primitive, if it has a node or mounts. Each instance of a clone or bundle has its own data. */
-export function dataRecordsOf({ resources, resourceDefaults }: Configuration): ReadonlyMap<string, DataRecord> {
-  const found = new Map<string, DataRecord>();
-  const visit = (resource: Resource, service: string, inherited: ReadonlyMap<string, string>): void => {
+interface Member {
+  readonly id: string;
+  /** The top-level resource. */
+  readonly service: string;
+  /** The effective meta attributes. */
+  readonly meta: ReadonlyMap<string, string>;
+}
+
+/** The primitives outside clones and bundles, of which each instance has its own data. */
+function singleCopiesOf({ resources, resourceDefaults }: Configuration): readonly Member[] {
+  const visit = (resource: Resource, service: string, inherited: ReadonlyMap<string, string>): readonly Member[] => {
     const meta =
       resource.meta.length === 0 ? inherited : new Map([...inherited, ...unconditionalValues(resource.meta)]);
-    if (resource.kind === 'group') for (const member of resource.members) visit(member, service, meta);
-    if (resource.kind !== 'primitive' || !(meta.has('data-node') || meta.has('data-mounts'))) return;
-    const [node, mounts] = [(mayHaveLocalData(meta) && meta.get('data-node')) || undefined, dataMountsIn(meta)];
-    const declared = (['local', 'shared'] as const).find((one) => one === metaAttribute(meta, 'data-storage'));
-    if (node !== undefined || mounts.length > 0) found.set(resource.id, { service, node, mounts, declared });
+    if (resource.kind === 'group') return resource.members.flatMap((member) => visit(member, service, meta));
+    return resource.kind === 'primitive' ? [{ id: resource.id, service, meta }] : [];
   };
   const defaults = unconditionalValues(resourceDefaults);
-  for (const top of resources) visit(top, top.id, defaults);
+  return resources.flatMap((top) => visit(top, top.id, defaults));
+}
+
+/** By primitive, if it has a node or mounts. */
+export function dataRecordsOf(configuration: Configuration): ReadonlyMap<string, DataRecord> {
+  const found = new Map<string, DataRecord>();
+  for (const { id, service, meta } of singleCopiesOf(configuration)) {
+    if (!meta.has('data-node') && !meta.has('data-mounts')) continue;
+    const [node, mounts] = [(mayHaveLocalData(meta) && meta.get('data-node')) || undefined, dataMountsIn(meta)];
+    const declared = (['local', 'shared'] as const).find((one) => one === metaAttribute(meta, 'data-storage'));
+    if (node !== undefined || mounts.length > 0) found.set(id, { service, node, mounts, declared });
+  }
   return found;
 }
+
+/** Whether the operator has declared that this primitive keeps no data. */
+export const declaresNoData = (configuration: Configuration, id: string): boolean =>
+  singleCopiesOf(configuration).some((one) => one.id === id && metaAttribute(one.meta, 'data-storage') === 'none');
 
 export type DataNode = Pick<DataRecord, 'service'> & { readonly node: string };
 

@@ -1,16 +1,19 @@
 /** Finds the planned stops that ended in a kill. The program may have lost data, so the request counts as failed. */
 import type { EventRow, ForcedStop, StatusReport } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
-import { resourceIdOf } from '@systole/cib';
+import { type Configuration, declaresNoData, recoveryClass, resourceIdOf } from '@systole/cib';
 
 export const killedHeadline =
   'the change was applied, but a program exceeded its stop timeout and was killed, so it may have lost data';
 
 type Stops = Pick<StatusReport, 'resources' | 'degraded' | 'forcedStops'>;
 
-/** Describes each new kill of a resource that `isOwn` accepts. Killing one that was already failing is part of its recovery. */
+/**
+ * Describes each new kill of a resource that `isOwn` accepts. Killing one that was already failing is part of its recovery. One without
+ * data loses nothing: nginx, for example, waits for open event streams until it is killed.
+ */
 export function killedPrograms(
-  before: Stops,
+  { cib, status: before }: { readonly cib: { readonly configuration: Configuration }; readonly status: Stops },
   now: Pick<Stops, 'forcedStops'>,
   isOwn: (resource: string, node: string) => boolean,
 ): readonly string[] {
@@ -19,6 +22,7 @@ export function killedPrograms(
     .filter(
       (stop) => !known.has(keyOf(stop)) && isOwn(resourceIdOf(stop.resource), stop.node) && wasWorking(before, stop),
     )
+    .filter(({ resource }) => mayHaveData(cib.configuration, resourceIdOf(resource)))
     .map(({ resource, node, reason }) => `${namesIn(before).of(resourceIdOf(resource))} on ${node}: ${reason}`);
 }
 
@@ -29,6 +33,9 @@ export const forcedStopOf = ({ at, fields }: EventRow): ForcedStop => ({
   at,
   reason: String(fields['exitReason']),
 });
+
+const mayHaveData = (configuration: Configuration, id: string): boolean =>
+  recoveryClass(configuration, id) !== 'stateless' && !declaresNoData(configuration, id);
 
 const keyOf = ({ resource, node, at }: ForcedStop): string => `${resource} ${node} ${at}`;
 

@@ -112,7 +112,7 @@ export function verdictOf({ wanted, change, isForced }: Request, now: Snapshot):
       : headed(unreached, [...unmet, ...added]),
     headed('the change was saved, but not applied everywhere', stalled),
     headed('the restart has finished, but clients are not served', isForced ? [] : unreachable),
-    headed(killedHeadline, killedPrograms(before.status, now.status, isOwn)),
+    headed(killedHeadline, killedPrograms(before, now.status, isOwn)),
   ];
   return {
     ...(problems.find(({ headline }) => headline !== undefined) ?? { unmet: [] }),

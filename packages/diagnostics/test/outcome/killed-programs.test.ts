@@ -1,6 +1,7 @@
 import type { StatusReport } from '@systole/api';
 import { emptyCib } from '@systole/cib';
 import { expect, test } from 'vitest';
+import { killedPrograms } from '../../src/outcome/killed-programs.ts';
 import { type Verdict, verdictOf } from '../../src/outcome/verdict.ts';
 import { report, resource } from '../status-report.ts';
 import { configured } from '../support.ts';
@@ -41,4 +42,17 @@ test.for<[string, Partial<StatusReport>, Partial<StatusReport>]>([
   ['the kill of a copy that started meanwhile', {}, { forcedStops: [{ ...kill, node: 'n2' }] }],
 ])('%s does not count', ([, before, now]) => {
   expect(verdict(before, now).headline).toBeUndefined();
+});
+
+test.for([
+  ['meta allow-duplicates=true', 0],
+  ['meta data-storage=none', 0],
+  ['\ngroup site web meta data-storage=none', 0],
+  ['meta data-storage=shared', 1],
+  ['\nprimitive other ocf:heartbeat:Dummy meta data-storage=none', 1],
+] as const)('a kill counts only if the program may have data: %j', ([more, count]) => {
+  const configuration = configured(`primitive web systemd:nginx ${more}`);
+  const before = { cib: { configuration }, status: report({ resources }) };
+
+  expect(killedPrograms(before, { forcedStops: [kill] }, () => true)).toHaveLength(count);
 });

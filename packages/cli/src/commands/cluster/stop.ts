@@ -101,6 +101,7 @@ export async function shutDownAndWait(
   timeoutMs: number,
   begin: () => Promise<unknown>,
 ): Promise<readonly string[]> {
+  const cib = await context.client.cib();
   const forcedStops: ForcedStop[] = [];
   const stream = new AbortController();
   const listen = async (): Promise<void> => {
@@ -116,7 +117,7 @@ export async function shutDownAndWait(
     stream.abort();
     await listening;
   }
-  return killedPrograms(before, { forcedStops }, () => true);
+  return killedPrograms({ cib, status: before }, { forcedStops }, () => true);
 }
 
 async function untilGone(context: Context, node: string, timeoutMs: number): Promise<void> {
