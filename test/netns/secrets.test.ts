@@ -43,7 +43,7 @@ describe('secrets', skipIf(tooSlow, notHere), () => {
         await lab.systole('n1', '--json', 'status'),
       );
     await adding;
-    await run(0, 'service', 'set', 'shop', '--env', `PAYMENTS=${canary}5`);
+    await run(0, '--force', 'service', 'set', 'shop', '--env', `PAYMENTS=${canary}5`);
     const database = ['configure', 'primitive', 'db', 'ocf:systole:dummy', 'meta', `passwd=k'9$ ${canary}6`];
     await run(0, '--force', '--dry-run', ...database);
     await run(0, '--force', ...database);
