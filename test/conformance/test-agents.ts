@@ -1,7 +1,8 @@
 /** The agents for the executor cases, written to a temporary directory. */
-import { chmodSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { AgentPlaces } from '@systole/ra';
+import { metadata } from '../../packages/ra/drivers/systemd/metadata.ts';
 import { ownPlaces } from '../support/executor.ts';
 
 const lsbDummy = (state: string): string => `#!/bin/sh
@@ -14,24 +15,19 @@ status) [ -e $f ] || exit 3 ;;
 esac
 `;
 
-/** A stand-in for `systemctl` whose units take a moment to start and stop. */
-const systemctl = (state: string): string => `#!/bin/sh
-verb=$1; shift
-while [ "$1" != -- ] && [ -n "$1" ]; do shift; done
-unit=$2
-f=${state}/unit-$unit
-case $verb:$unit in
-daemon-reload:*) exit 0 ;;
-*:this_is_fake*)
-	[ $verb = show ] && printf 'LoadState=not-found\\nActiveState=inactive\\nDescription=\\n' && exit 0
-	exit 5 ;;
-show:*)
-	state=inactive; [ -e $f ] && state=active
-	printf 'LoadState=loaded\\nActiveState=%s\\nDescription=a test\\n' $state ;;
+/** A stand-in for the driver of systemd units, whose units take a moment to start and stop. */
+const unitDriver = (state: string): string => `#!/bin/sh
+f=${state}/unit-$2
+case $1:$2 in
+meta-data:*) name=\${2%.service}; cat <<END
+${metadata('$name', 'a test')}END
+	;;
+start:this_is_fake*) exit 5 ;;
 start:*) sleep 0.2; : >$f ;;
 stop:*) sleep 0.2; rm -f $f ;;
+monitor:* | status:*) [ -e $f ] || exit 7 ;;
+*) exit 3 ;;
 esac
-exit 0
 `;
 
 /** A compliant OCF agent. With `slow`, every action takes that many seconds and fails if it overlaps with another. */
@@ -64,18 +60,12 @@ export function testAgents(work: string): AgentPlaces {
   for (const folder of [state, lsb, helpers, join(ocf, 'trial')]) mkdirSync(folder, { recursive: true });
   program(join(lsb, 'LSBDummy'), lsbDummy(state));
   program(join(lsb, 'compliant'), lsbDummy(state).replace('lsb-dummy', 'lsb-compliant'));
-  program(join(helpers, 'systemctl'), systemctl(state));
   program(join(ocf, 'trial', 'compliant'), compliant(state, 0));
   program(join(ocf, 'trial', 'slow'), compliant(state, 2));
   const own = ownPlaces();
-  // The systemd driver, patched to use a test directory: this machine may have no systemd, or a real one.
+  // This machine may have no systemd, or a real one. `netns/systemd.test.ts` tests the real driver.
   const systemdDriver = join(work, 'systemd-unit');
-  const drivers = dirname(own.systemdDriver);
-  for (const name of readdirSync(drivers).filter((one) => one.startsWith('systemd-'))) {
-    const text = readFileSync(join(drivers, name), 'utf8');
-    program(join(work, name), text.replaceAll('/run/systemd/system', state).replace('${0%/*}/..', dirname(drivers)));
-  }
-  program(join(helpers, 'systemd-run'), '#!/bin/sh\nexit 0\n');
+  program(systemdDriver, unitDriver(state));
   return { ...own, systemdDriver, lsb: [lsb], helpers, ocf: [ocf, ...own.ocf] };
 }
 

@@ -11,10 +11,10 @@ import { notHere } from './cluster.ts';
 
 const reason = notHere ?? needs('/lib/systemd/systemd', '/usr/lib/ocf/resource.d/heartbeat/anything').unmet;
 
-/** The results of the unit cases, or of the package cases if a package is given. */
-function found(...debianPackage: readonly string[]): Promise<ReadonlyMap<string, unknown>> {
+/** The results that a script in the sandbox prints. */
+function found(script: string, ...debianPackage: readonly string[]): Promise<ReadonlyMap<string, unknown>> {
   const sandbox = join(root, 'test', 'netns', 'sandbox');
-  const argv = [process.execPath, join(sandbox, 'systemd-cases.ts'), ...debianPackage];
+  const argv = [process.execPath, join(sandbox, script), ...debianPackage];
   return new Promise((resolve, reject) => {
     execFile(join(sandbox, 'enter-systemd'), argv, { timeout: 300_000 }, (error, stdout, stderr) => {
       if (error !== null) return reject(new Error(`${error.message}\n${stdout}\n${stderr}`));
@@ -32,7 +32,7 @@ function found(...debianPackage: readonly string[]): Promise<ReadonlyMap<string,
 
 describe('with a real systemd', skipIf(reason), () => {
   test('units are started, stopped and monitored as resources', { timeout: 300_000 }, async () => {
-    const all = await found();
+    const all = await found('systemd-cases.ts');
     const launcher = {
       running: '7 0, 0 0, 0 0, 0 0',
       afterStop: 'inactive',
@@ -57,7 +57,7 @@ describe('with a real systemd', skipIf(reason), () => {
         restart: 'on-success',
         before: ['systole-remote.service', 'systoled.service'],
         isSame: true,
-        files: ['50-systole.conf', 'zz-systole.conf'],
+        files: ['50-systole.conf', 'systole-started', 'zz-systole.conf'],
       },
       'a unit that is not there: probe, start, stop': '7 0, 5 7, 0 0',
       'a unit whose program is not there: start': '1 0',
@@ -126,11 +126,33 @@ describe('with a real systemd', skipIf(reason), () => {
     });
   });
 
+  test('the driver reloads systemd only when it must, and keeps its connection', { timeout: 300_000 }, async () => {
+    expect(Object.fromEntries(await found('systemd-driver-cases.ts'))).toEqual({
+      'units that systemd unloads: reloads for start and stop': [0, 0],
+      'units that systemd keeps loaded share their reloads': [true, true],
+      'prepared units: reloads for prepare, again, start, recovery, stop': [1, 0, 0, 0, 0],
+      'a prepared unit: probe, Restart, TimeoutStartSec': [7, 'on-success', '3min'],
+      'a prepared unit that an operator starts: probe': expect.stringContaining(
+        'started outside the cluster',
+      ) as string,
+      'a lower start timeout: TimeoutStartSec': '2min',
+      'a prepared unit whose file was edited: Restart after the start': 'no',
+      'released: Restart of a stopped unit, of a running one, and after its stop': ['always', 'on-success', 'always'],
+      'files that are left': [],
+      'a unit with drop-ins and no marker: probe, same process, reloads': [{ code: 0, log: [] }, true, 0],
+      'while the daemon is being stopped: stop, order, stop of a stopped unit': [0, 'app\npart\nwhole\n', 0],
+      'monitors of a healthy unit: codes, programs': [[0], 0],
+      'monitors while systemd reloads and re-executes itself': [0],
+      'a crash after that: monitor': 7,
+      end: true,
+    });
+  });
+
   test(
     'the Debian package installs a daemon that systemd starts, restarts and stops, and whose services outlive it',
     { timeout: 240_000 },
     async () => {
-      const all = await found(await buildDebianPackage());
+      const all = await found('systemd-cases.ts', await buildDebianPackage());
       expect(Object.fromEntries(all)).toEqual({
         'crm, without crmsh': { says: 'systole', completes: true },
         'crm, beside crmsh': { says: 'crmsh', completes: false },

@@ -8,6 +8,7 @@ import { notHere } from './cluster.ts';
 
 const files: Readonly<Record<string, string>> = {
   'shop.service': '[Service]\nExecStart=/bin/sleep 1001\n[Install]\nWantedBy=multi-user.target',
+  'shop.service.d/zzz-conditions.conf': '[Unit]\nConditionPathExists=',
   'shop.socket': '[Socket]\nListenStream=8090\n[Install]\nWantedBy=sockets.target',
   'store.service':
     '[Unit]\nWants=store@main.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n[Install]\nWantedBy=multi-user.target',
@@ -44,12 +45,15 @@ describe(
     const canStart = async (): Promise<boolean> =>
       (await output('n1', 'systemctl start shop; systemctl is-active shop || :; systemctl stop shop')) === 'active';
 
+    const isControlled = async (node: string): Promise<boolean> =>
+      (await output(node, 'systemctl show -p Before shop')).includes('systoled.service');
+
     beforeAll(async () => {
       cluster = await SystemdCluster.open(await buildDebianPackage());
       const install = Object.entries(files).map(
         ([name, text]) => `cat >/etc/systemd/system/${name} <<'END'\n${text}\nEND`,
       );
-      await cluster.onAll(`${install.join('\n')}\nsystemctl daemon-reload`);
+      await cluster.onAll(`mkdir /etc/systemd/system/shop.service.d\n${install.join('\n')}\nsystemctl daemon-reload`);
       await cluster.form();
       await cluster.configure(configuration);
     }, 400_000);
@@ -69,13 +73,12 @@ describe(
       expect(await output('n1', 'systole node reboot --dry-run')).toMatch(/shop.socket can start.*enabled at boot/s);
     });
 
-    test('kill suspends a unit while systemd hangs, and then ends it without a graceful shutdown', async () => {
+    test('kill suspends a unit while systemd is unreachable, and then ends it without a graceful shutdown', async () => {
       const kill = '/usr/lib/systole/packages/ra/drivers/systemd-unit kill';
       const script = `systemd-run --quiet --unit=leased sleep 1003
-        mkdir /run/hung; printf '#!/bin/sh\\nuntil [ -e /run/hung/over ]; do sleep 0.1; done; exec /bin/systemctl "$@"' >/opt/systemctl
-        chmod +x /opt/systemctl; PATH=/opt:$PATH ${kill} leased.service &
+        touch /run/hung; unshare --mount sh -c 'mount --bind /run/hung /run/systemd/private; exec ${kill} leased.service' & driver=$!
         until grep -q 'State:.T' /proc/$(systemctl show --value -p MainPID leased)/status; do sleep 0.1; done
-        touch /run/hung/over; wait`;
+        nsenter --mount --target $driver umount /run/systemd/private; wait`;
       await sh('n1', script);
       const results = 'systemctl show --value -p Result leased';
       await expect.poll(() => sh('n1', results), polling).toBe('signal');
@@ -124,6 +127,17 @@ describe(
       expect(await state('n2', 'shop store@main')).toBe('active\nactive');
     });
 
+    test('a move in either direction does not reload systemd, although the units are enabled', async () => {
+      // Every reload re-creates the generators' directory.
+      const reloads = (): Promise<readonly string[]> =>
+        Promise.all(['n1', 'n2'].map((node) => sh(node, 'stat -c %y /run/systemd/generator')));
+      const before = await reloads();
+      await sh('n2', 'systole --wait node standby n2');
+      expect(await state('n1', 'shop store@main')).toBe('active\nactive');
+      await sh('n2', 'systole --wait node online n2');
+      expect(await reloads()).toEqual(before);
+    });
+
     test.each([
       ['node maintenance n1', 'node ready n1'],
       ['configure property maintenance-mode=true', 'configure property maintenance-mode=false'],
@@ -131,7 +145,10 @@ describe(
     ])('"%s" lifts it', async (begin, end) => {
       await sh('n1', `systole --wait ${begin}`);
       await expect.poll(canStart, polling).toBe(true);
+      await expect.poll(() => isControlled('n1'), polling).toBe(false);
+      expect(await isControlled('n2')).toBe(true);
       await sh('n1', `systole --wait ${end}`);
+      await expect.poll(() => isControlled('n1'), polling).toBe(true);
       await expect
         .poll(() => output('n1', 'ls /run/systole-guard; systemctl show -p DropInPaths shop'), polling)
         .toMatch(/^shop.service$.*guard.conf/ms);
@@ -140,6 +157,7 @@ describe(
     test('it holds without the daemon, also after a reboot, until "node unguard"', async () => {
       expect(await output('n1', 'systole --force node unguard')).toContain('the daemon is running');
       await sh('n1', 'systole --wait cluster stop; systole cluster disable');
+      expect(await isControlled('n1')).toBe(false);
       expect(await canStart()).toBe(false);
       await cluster.rebootMachine('n1');
       await expect.poll(() => state('n1', 'multi-user.target systoled'), polling).toBe('active\ninactive');
@@ -171,6 +189,7 @@ describe(
       await expect
         .poll(() => output('n1', 'find /etc/systemd/system /run/systole-guard -path "*guard*" -type f'), polling)
         .toBe('');
+      await expect.poll(() => output('n1', 'find /run/systemd/system -path "*/s[ht]*.d/*systole*"'), polling).toBe('');
       expect(await canStart()).toBe(true);
     });
 

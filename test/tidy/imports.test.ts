@@ -180,7 +180,9 @@ describe('the source', () => {
   });
 
   test('uses what it declares', () => {
-    const agentImports = filesBelow('packages/ra/agents', ['.ts']).flatMap(importsOf);
+    const agentImports = ['agents', 'drivers']
+      .flatMap((directory) => filesBelow(`packages/ra/${directory}`, ['.ts']))
+      .flatMap(importsOf);
     const unused = Object.keys(layers).flatMap((owner) => {
       const used = new Set(
         [...imports, ...pageImports, ...agentImports]

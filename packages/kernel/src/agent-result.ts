@@ -101,3 +101,6 @@ export const isRefusedStop = (exitReason = ''): boolean => exitReason.startsWith
 /** The cause, if a degraded monitor reports that its service is failing requests although a recovery would not help. */
 export const unavailableCause = (exitReason: string): string | undefined =>
   /^unavailable: (.*)/su.exec(exitReason)?.[1];
+
+/** The timeout for starting or stopping a systemd unit. It is longer than systemd's own limit, so that systemd ends a slow operation. */
+export const unitTimeoutMs = 100_000;

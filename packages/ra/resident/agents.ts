@@ -4,6 +4,8 @@ import type { ResidentAgent, ResidentName } from '../src/resident.ts';
 const modules: Readonly<Record<ResidentName, () => Promise<{ readonly agent: ResidentAgent }>>> = {
   'check-nfs': () => import('../agents/check/nfs-check.ts'),
   'health-check': () => import('../agents/check/resource-check.ts'),
+  'init-script': () => import('../drivers/systemd/init-script.ts'),
+  'systemd-unit': () => import('../drivers/systemd/agent.ts'),
 };
 
 const loaded = new Map<ResidentName, Promise<{ readonly agent: ResidentAgent }>>();

@@ -57,6 +57,8 @@ interface ResidentProgram {
 export const residentPrograms = {
   'check-nfs': { program: 'checks/bin/check-nfs' },
   'health-check': { program: 'drivers/health-check' },
+  'init-script': { program: 'drivers/init-script' },
+  'systemd-unit': { program: 'drivers/systemd-unit' },
 } as const satisfies Readonly<Record<string, ResidentProgram>>;
 
 export type ResidentName = keyof typeof residentPrograms;

@@ -4,12 +4,8 @@ import type { StatusReport, UnitHazard } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { unitServices } from '@systole/diagnostics/findings/service-units';
 import { inspectUnits } from '@systole/diagnostics/findings/unit-facts';
-import {
-  type DescribedHazard,
-  describeHazards,
-  guardDirectory,
-  unitHazards,
-} from '@systole/diagnostics/findings/unit-hazards';
+import { type DescribedHazard, describeHazards, unitHazards } from '@systole/diagnostics/findings/unit-hazards';
+import { guardDirectory } from '@systole/ra/unit-files';
 import { runFileSync } from '@systole/machine/system/run-file';
 import { clusterTimeZone } from './time-zone.ts';
 

@@ -287,6 +287,8 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   void notify(log, 'STOPPING=1');
   await selfFencing.end(exitCode === 0 && !needsWatchdog, reason);
   await daemon.finishAlerts(lastAlertsMs);
+  // After a failure, the daemon is restarted, which must not be delayed.
+  if (exitCode === 0) await units.close();
   server.close();
   answers.close();
   const { procedure } = node.cib.status;

@@ -47,6 +47,7 @@ export interface UnitService {
   readonly preventsExternalStart: boolean;
   /** `prevent-external-start` is set explicitly, so a health check that passes on a standby is taken for a second copy. */
   readonly trustsStandbyCheck: boolean;
+  readonly startTimeoutMs: number;
   readonly stopTimeoutMs: number;
   readonly healthCheck?: { readonly target: string; readonly timeoutMs: number };
 }
@@ -101,6 +102,7 @@ export function unitServices(
         isReleased: !instance.isManaged || isInMaintenance,
         preventsExternalStart: guard ?? (isSingle && recoveryOf(cib.configuration, id).allowance === undefined),
         trustsStandbyCheck: guard === true,
+        startTimeoutMs: operationTimeoutMs(state, instance, 'start', 0),
         stopTimeoutMs: operationTimeoutMs(state, instance, 'stop', 0),
         ...defined({
           unit: ownUnit(agent),

@@ -1,4 +1,5 @@
 /** Collects what systemd knows about some units, their parts, and the units that start them. The caller runs `systemctl`. */
+import { isContainerCommand } from '@systole/ra/unit-processes';
 
 interface UnitFacts {
   /** The unit's real name, which differs from that of an alias. */
@@ -19,7 +20,7 @@ interface UnitFacts {
   readonly user?: string;
   /** That account's own permissions decide whether the unit can enter its working directory. */
   readonly hasPlainAccess: boolean;
-  /** It is active without a process of its own. `ra/drivers/systemd-unit` defines launchers and parts. */
+  /** It is active without a process of its own. `ra/drivers/systemd` defines launchers and parts. */
   readonly isLauncher: boolean;
   readonly parts: readonly string[];
   /** The units whose start also starts this one. */
@@ -149,8 +150,7 @@ function parseUnit(name: string, text: string): UnitFacts {
     restart: value('Restart'),
     stopTimeout: value('TimeoutStopUSec'),
     killMode: value('KillMode'),
-    runsContainer:
-      /^ExecStart=.*[/ =](?:docker|docker-compose|podman|podman-compose|nerdctl|ctr|lxc|incus|virsh) /m.test(text),
+    runsContainer: (text.match(/^ExecStart=.*/gm) ?? []).some(isContainerCommand),
     isPersistent: value('Persistent') === 'yes',
     canReload: value('CanReload') === 'yes',
   };

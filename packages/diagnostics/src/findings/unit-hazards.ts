@@ -4,11 +4,9 @@
  */
 import type { NodeRow, UnitHazard } from '@systole/api';
 import { sh } from '@systole/kernel';
+import { hostsSessions } from '@systole/ra/unit-processes';
 import type { UnitService } from './service-units.ts';
 import { type Units, withParts, withTriggered } from './unit-facts.ts';
-
-/** Exists while `prevent-external-start` can be enforced on a machine, and has a file for each unit that must not start. */
-export const guardDirectory = '/run/systole-guard';
 
 /** The units that the start guard of `unit` covers. A triggered unit that is a resource itself has its own guard. */
 export function guardedWith(unit: string, services: readonly UnitService[], units: Units): readonly string[] {
@@ -82,12 +80,6 @@ const systemdDefaultTimeoutMs = 90_000;
 const neverKillMs = 900_000;
 const generousStopMs = 120_000;
 
-/** Services whose child processes are sessions, jobs, containers or guests. `ra/drivers/systemd-rules.sh` has the same list. */
-export const sessionHosts: readonly string[] = (
-  'NetworkManager anacron atd containerd crio cron crond docker dockerd dropbear fcron incus inetd inetutils-inetd ' +
-  'libvirtd lxd openbsd-inetd podman slurmd ssh sshd virtqemud xinetd'
-).split(' ');
-
 /** The kinds that explain how the cluster treats a unit, and need no fix. */
 export const isInformational = ({ kind }: UnitHazard): boolean => kind === 'workers' || kind === 'sessions';
 
@@ -115,8 +107,7 @@ function settingHazards({ unit, healthCheck, stopTimeoutMs, isSingle }: UnitServ
     if (isPersistent && isSingle) found.push({ kind: 'persistent', unit: name });
     // The unit that systemd generates for an init script always has KillMode=process.
     if (!name.endsWith('.service') || !['process', 'none'].includes(killMode) || fileState === 'generated') continue;
-    const names = [name.replace(/(?:@.*)?\.service$/, ''), program.replace(/^.*\//, '')];
-    const keepsAll = runsContainer || names.some((one) => sessionHosts.includes(one));
+    const keepsAll = runsContainer || hostsSessions(name, program);
     found.push({ kind: keepsAll ? 'sessions' : 'workers', unit: name, detail: killMode });
   }
   return found;

@@ -1,10 +1,8 @@
-import { execFileSync } from 'node:child_process';
-import { join } from 'node:path';
 import { emptyCib } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { unitServices } from '../../src/findings/service-units.ts';
 import { inspectUnits } from '../../src/findings/unit-facts.ts';
-import { describeHazards, guardedWith, sessionHosts, unitHazards } from '../../src/findings/unit-hazards.ts';
+import { describeHazards, guardedWith, unitHazards } from '../../src/findings/unit-hazards.ts';
 import { configured } from '../support.ts';
 
 /** The properties of each unit, separated by commas. */
@@ -147,10 +145,4 @@ test('a persistent timer is a hazard unless it runs on every node', async () => 
   const [script, machine] = ['primitive job systemd:job.timer', { 'job.timer': 'Persistent=yes' }];
   expect(await hazards(script, machine)).toEqual([expect.stringContaining('runs again after every move')]);
   expect(await hazards(`${script}\nclone jobs job`, machine)).toEqual([]);
-});
-
-test('verify and the driver agree on the services that keep their sessions', () => {
-  const rules = join(import.meta.dirname, '../../../ra/drivers/systemd-rules.sh');
-  const listed = execFileSync('sh', ['-c', '. "$0"; echo $session_hosts', rules], { encoding: 'utf8' });
-  expect(listed.trim().split(' ')).toEqual(sessionHosts);
 });

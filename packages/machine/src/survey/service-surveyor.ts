@@ -1,6 +1,5 @@
 /** Answers the surveys of the `service` commands for this machine, and runs their orders. An order may outlast the query that brought it. */
 import { existsSync } from 'node:fs';
-import { readdir, rm, rmdir } from 'node:fs/promises';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ServiceAction, ServiceListener, ServiceSurvey, ServiceSurveyRequest, StorageSurvey } from '@systole/api';
@@ -8,9 +7,10 @@ import { defined, ignoreCodes, printable } from '@systole/kernel';
 import { type AgentPlaces, driverPath } from '@systole/ra';
 import { tryConnections } from '@systole/ra/connections';
 import { parseHealthCheck } from '@systole/ra/health-check-attribute';
+import { guardDropInOf } from '@systole/ra/unit-files';
+import { has } from '@systole/ra/unit-markers';
 import { runFile } from '../system/run-file.ts';
-import { inspectionMs, programMs, reloadUnits, systemctlOutput } from '../system/systemctl.ts';
-import { guardDropInOf } from '../units/start-guards.ts';
+import { inspectionMs, programMs, systemctlOutput } from '../system/systemctl.ts';
 import { disableUnit } from '../units/unit-links.ts';
 import { composeSurveyMs, installation, unitsOfService } from './installation.ts';
 import { PortProbe } from './port-probe.ts';
@@ -26,7 +26,7 @@ const storageKeptMs = 120_000;
 /** Longer than any stop timeout that the command waits for. */
 const actionTimeoutMs = 3_600_000;
 const checkTimeoutMs = 2000;
-/** How long the daemon may take to remove the guard of a deleted resource. */
+/** How long the daemon may take to remove the guard and the drop-ins of a deleted resource. */
 const unguardMs = 20_000;
 
 interface Job {
@@ -107,8 +107,7 @@ export class ServiceSurveyor {
     if (unit === undefined) return;
     if (action === 'restore' || action === 'reset') {
       const end = performance.now() + unguardMs;
-      while (existsSync(guardDropInOf(unit)) && performance.now() < end) await sleep(200);
-      await removeParkedDropIns(unit);
+      while ((existsSync(guardDropInOf(unit)) || has(unit, 'prepared')) && performance.now() < end) await sleep(200);
       // This fails if systemd has already forgotten the unit. It may have to wait for a slow reload.
       await systemctlOutput(actionTimeoutMs, 'reset-failed', '--', unit);
     }
@@ -119,6 +118,7 @@ export class ServiceSurveyor {
       // Unlike `systemctl stop`, the driver also ends the workers that KillMode=process leaves behind.
       const env = {
         PATH: process.env['PATH'],
+        SYSTOLE_NODE: process.execPath,
         HA_RSCTMP: this.#places.agentState,
         SYSTOLE_TIMEOUT_MS: `${actionTimeoutMs}`,
       };
@@ -150,17 +150,6 @@ export class ServiceSurveyor {
     run.child.stdin?.on('error', () => run.child.kill()).end(JSON.stringify(job));
     return await run.then(() => undefined, reasonOf);
   }
-}
-
-/** `ra/drivers/systemd-unit` only renames the drop-ins of a unit that has died, because it expects to restart it. */
-async function removeParkedDropIns(unit: string): Promise<void> {
-  const directory = `/run/systemd/system/${unit}.d`;
-  const names = (await readdir(directory).catch(ignoreCodes('ENOENT'))) ?? [];
-  const parked = names.filter((name) => name.endsWith('-systole.off'));
-  if (parked.length === 0) return;
-  for (const name of parked) await rm(`${directory}/${name}`);
-  if (parked.length === names.length) await rmdir(directory);
-  await reloadUnits();
 }
 
 function reasonOf(error: unknown): string {

@@ -9,7 +9,7 @@ export const programMs = 6000;
 export const inspectionMs = 30_000;
 
 /** A reload continues after a timeout, so a retry would only add another. */
-const reloadMs = 120_000;
+export const reloadMs = 120_000;
 
 /** Reloads the unit files, for work in the background. That takes many seconds on a busy machine, or with thousands of units. */
 export async function reloadUnits(): Promise<void> {

@@ -3,6 +3,7 @@
  * Pacemaker does neither, so its inputs are planned as they are written.
  */
 import { type Cib, impliedMonitorName, type RecommendedTimeouts, recommendedTimeouts } from '@systole/cib';
+import { unitTimeoutMs } from '@systole/kernel';
 import type { Context } from './context.ts';
 import type { ConfiguredOperation, PrimitiveDefinition } from './definition.ts';
 
@@ -55,10 +56,9 @@ export function withMonitors(
   return { ...definition, operations: operations.map(completed) };
 }
 
-/** As in the metadata of the systemd driver: longer than systemd's own limit, so that systemd ends a slow operation. */
 const unitTimeouts: RecommendedTimeouts = new Map([
-  ['start', 100_000],
-  ['stop', 100_000],
+  ['start', unitTimeoutMs],
+  ['stop', unitTimeoutMs],
 ]);
 
 const recommendationsByCib = new WeakMap<Cib, ReturnType<typeof recommendedTimeouts>>();

@@ -11,6 +11,7 @@ import { perform } from '../../checks/perform.ts';
 import { exitOf } from '../../checks/program.ts';
 import { timeoutIn } from '../../checks/reasons.ts';
 import { bad, type CheckResult, good } from '../../checks/result.ts';
+import { queryAgent } from './query-agent.ts';
 import { isAwaitingSecondCopy, observeWritePause } from './write-pause.ts';
 import { type ActivitySample, isWorking, sampleActivity } from './activity.ts';
 
@@ -153,9 +154,7 @@ class ResourceCheck {
 
   /** Without this, a service that crashes during its startup would be awaited for the whole start timeout. */
   async #startupFailure(): Promise<AgentAnswer | undefined> {
-    const { outcome, stderr } = await this.#call.run(this.#job.monitor, {
-      timeoutMs: this.#leftMs(this.#operationEnd),
-    });
+    const { outcome, stderr } = await queryAgent(this.#call, this.#job.monitor, this.#leftMs(this.#operationEnd));
     if (outcome.type !== 'exited' || runningCodes.has(outcome.code)) return undefined;
     this.#call.log(stderr);
     const reason = [...stderr.matchAll(/ocf-exit-reason:(.+)/gu)].at(-1)?.[1];
@@ -178,7 +177,7 @@ class ResourceCheck {
   async #isRestarting(): Promise<boolean> {
     const { restartQuery } = this.#job;
     if (restartQuery === undefined) return false;
-    const { outcome } = await this.#call.run(restartQuery, { timeoutMs: Math.min(restartQueryMaxMs, this.#leftMs()) });
+    const { outcome } = await queryAgent(this.#call, restartQuery, Math.min(restartQueryMaxMs, this.#leftMs()));
     return outcome.type === 'exited' && outcome.code === 0;
   }
 

@@ -1,8 +1,10 @@
 /** `node unguard`: releases the start guards of this machine while its daemon is stopped. */
 import { SystoleError } from '@systole/kernel';
-import { programMs, systemctlOutput } from '@systole/machine/system/systemctl';
+import { programMs, reloadMs, systemctlOutput } from '@systole/machine/system/systemctl';
+import { prepareUnits } from '@systole/machine/units/prepared-units';
 import { guardedUnits, releaseUnits } from '@systole/machine/units/start-guards';
 import { unitName } from '@systole/ra';
+import { agentPlaces } from '../../host/installed-agents.ts';
 import type { Context } from '../../shell/context.ts';
 
 export async function unguard(context: Context, args: readonly string[]): Promise<void> {
@@ -23,6 +25,8 @@ export async function unguard(context: Context, args: readonly string[]): Promis
   const list = units.join(', ');
   const question = `If another node runs ${list}, a start on this machine creates a second copy, which may corrupt data. Release the start guard?`;
   if (!(await context.confirm(question))) return;
+  // A daemon that has crashed leaves its drop-ins behind.
+  await prepareUnits(agentPlaces(), [], reloadMs);
   await releaseUnits(units);
   context.answer(
     { released: units },

@@ -1,4 +1,8 @@
-/** Keeps anything but the cluster from running a managed service on this node: it prevents starts, or has them probed. */
+/**
+ * Keeps anything but the cluster from running a managed service on this node: it prevents starts, or has them probed. It also prepares
+ * the units for the cluster's own starts.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { UnitHazard } from '@systole/api';
 import { type Cib, type ResourceHistory, resourceIdOf } from '@systole/cib';
 import { mayRun, nodeState, transientAttributes } from '@systole/crm';
@@ -7,6 +11,8 @@ import { type Units, withParts } from '@systole/diagnostics/findings/unit-facts'
 import { guardedWith, unitHazards } from '@systole/diagnostics/findings/unit-hazards';
 import type { Logger } from '@systole/linux/system/log';
 import type { StraySuspected } from '@systole/lrm';
+import { programMs, reloadMs } from '@systole/machine/system/systemctl';
+import { prepareUnits } from '@systole/machine/units/prepared-units';
 import { canGuard, GuardDropIns, type Presence, updateLocks } from '@systole/machine/units/start-guards';
 import { healthCheckProblem, type RunCommand } from '@systole/machine/units/unit-health-check';
 import { UnitWatch } from '@systole/machine/units/units';
@@ -46,6 +52,10 @@ export class UnitSupervisor {
   /** The drop-ins may not match `#services`. */
   #isOutdated = true;
   #problem: string | undefined;
+  /** What the last preparation depended on. */
+  #prepared: string | undefined;
+  #preparing: Promise<void> | undefined;
+  #isClosed = false;
 
   constructor(parts: SupervisorParts) {
     this.#parts = parts;
@@ -84,6 +94,15 @@ export class UnitSupervisor {
       own: [...new Set(this.#names.flatMap((name) => withParts(name, units)))].filter((name) => units.has(name)),
       hazards: [...strays, ...unitHazards(this.#services, units, canGuard())],
     };
+  }
+
+  /** Gives the units that the cluster does not run their own settings back. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    // The daemon's exit must not wait long for a slow systemd.
+    await Promise.race([Promise.allSettled([this.#preparing]), sleep(programMs, undefined, { ref: false })]);
+    if (canGuard())
+      await prepareUnits(this.#parts.places, [], programMs).catch((error: unknown) => this.#report(error));
   }
 
   get #cib(): Cib {
@@ -142,12 +161,29 @@ export class UnitSupervisor {
       this.#strays.update(stopped, this.#units, this.#parts.sources.now());
       const guarded = this.#guarded();
       if (guarded !== undefined) await this.#dropIns.update([...guarded.keys()]);
+      await this.#prepare(services);
       this.#isOutdated = services !== this.#services;
       this.#problem = undefined;
     } catch (error) {
       this.#report(error);
     }
     this.#isLooking = false;
+  }
+
+  /** An init script may not use its unit, so that gets its drop-ins only when it is started. */
+  async #prepare(services: readonly UnitService[]): Promise<void> {
+    const managed = services.flatMap(({ agent, unit, isReleased, startTimeoutMs }) =>
+      agent.class === 'systemd' && unit !== undefined && !isReleased ? [{ unit, startTimeoutMs }] : [],
+    );
+    if (!managed.every(({ unit }) => this.#asked.includes(unit))) return;
+    // A unit may be installed later, or gain a part.
+    const wanted = managed.filter(({ unit }) => this.#units.get(unit)?.isLoaded === true);
+    const key = JSON.stringify([wanted, wanted.map(({ unit }) => withParts(unit, this.#units))]);
+    if (key === this.#prepared || this.#isClosed || !canGuard()) return;
+    // After a failure, the starts install the drop-ins. A retry every second would only add reloads.
+    this.#prepared = key;
+    this.#preparing = prepareUnits(this.#parts.places, wanted, reloadMs);
+    await this.#preparing;
   }
 
   #lock(): void {

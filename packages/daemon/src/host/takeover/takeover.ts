@@ -20,6 +20,7 @@ import { defined } from '@systole/kernel';
 import { bootId } from '@systole/linux/system/boot';
 import { runFile } from '@systole/machine/system/run-file';
 import { addDropIn, enabledOf, programMs, systemctl, systemctlOutput } from '@systole/machine/system/systemctl';
+import { isStartedAccordingTo, unitFile } from '@systole/ra/unit-files';
 import type { CommandRedirect } from './command-redirect.ts';
 import { Keepalived } from './keepalived.ts';
 import type { Site } from './keepalived-rehearsal.ts';
@@ -37,10 +38,10 @@ export interface UnitDirectories {
 const systemDirectories: UnitDirectories = { lasting: '/etc/systemd/system', untilBoot: '/run/systemd/system' };
 
 /**
- * The drop-in names of Systole and Pacemaker. `ra/drivers/systemd-unit` writes the first for each unit that the cluster
+ * The drop-in names of Systole and Pacemaker. `ra/drivers/systemd` writes the first for each unit that the cluster
  * runs.
  */
-const [ours, theirs] = ['50-systole.conf', '50-pacemaker.conf'];
+const [ours, theirs] = [unitFile.order, unitFile.pacemaker];
 
 /**
  * The drop-in that is on Pacemaker's unit from just before its stop until one manager owns the machine. systemd
@@ -277,9 +278,10 @@ export class Takeover {
       if (!existsSync(join(directory, ours))) continue;
       const text = await readFile(join(directory, ours), 'utf8');
       const before = 'pacemaker.service pacemaker_remote.service';
-      await writeFile(join(directory, theirs), text.replace(/(?<=^Before=).*/mu, before));
-      await rm(join(directory, ours));
-      for (const name of ['zz-systole.conf', 'zz-start-systole.conf']) await rm(join(directory, name), { force: true });
+      if (isStartedAccordingTo((file) => existsSync(join(directory, unitFile[file]))))
+        await writeFile(join(directory, theirs), text.replace(/(?<=^Before=).*/mu, before));
+      for (const file of ['order', 'restart', 'startTimeout', 'started', 'prepared'] as const)
+        await rm(join(directory, unitFile[file]), { force: true });
     }
   }
 

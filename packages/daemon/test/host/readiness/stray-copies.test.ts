@@ -21,6 +21,7 @@ function watched(more: Partial<UnitService> = {}) {
     isReleased: false,
     preventsExternalStart: true,
     trustsStandbyCheck: false,
+    startTimeoutMs: 100_000,
     stopTimeoutMs: 100_000,
     ...more,
   };
