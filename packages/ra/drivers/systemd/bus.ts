@@ -8,6 +8,7 @@ import { parseUnit, type Unit } from './unit.ts';
 
 const managerPath = '/org/freedesktop/systemd1';
 const managerInterface = 'org.freedesktop.systemd1.Manager';
+const unitInterface = 'org.freedesktop.systemd1.Unit';
 const propertiesInterface = 'org.freedesktop.DBus.Properties';
 
 const unitPath = (name: string): string =>
@@ -67,6 +68,10 @@ export class Connection extends EventEmitter<{ jobRemoved: [job: string, result:
     return this.#get(managerPath, managerInterface, name, limits);
   }
 
+  activeState(name: string, limits: CallLimits): Promise<string> {
+    return this.#get(unitPath(name), unitInterface, 'ActiveState', limits);
+  }
+
   async unit(name: string, limits: CallLimits): Promise<Unit> {
     const request = { interface: propertiesInterface, member: 'GetAll', signature: 's', body: [''] };
     return parseUnit(name, await this.#call({ ...request, path: unitPath(name) }, limits));
@@ -79,12 +84,7 @@ export class Connection extends EventEmitter<{ jobRemoved: [job: string, result:
   async unchangedOrNew(name: string, limits: CallLimits): Promise<Unit> {
     const known = this.#units.get(name);
     if (known !== undefined) {
-      const changedUs = await this.#get(
-        known.path,
-        'org.freedesktop.systemd1.Unit',
-        'StateChangeTimestampMonotonic',
-        limits,
-      );
+      const changedUs = await this.#get(known.path, unitInterface, 'StateChangeTimestampMonotonic', limits);
       if (changedUs === known.unit.changedUs && this.#units.get(name) === known) return known.unit;
     }
     const unit = await this.unit(name, limits);

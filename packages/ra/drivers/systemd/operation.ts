@@ -85,6 +85,10 @@ export class Operation {
     return Promise.all(names.map((name) => this.unit(name)));
   }
 
+  activeState(name: string): Promise<string> {
+    return this.#query((bus, limits) => bus.activeState(name, limits));
+  }
+
   managerProperty<T>(name: string): Promise<T> {
     return this.#query((bus, limits) => bus.managerProperty<T>(name, limits));
   }

@@ -7,7 +7,7 @@ import { checkParts, settle } from './health.ts';
 import { jobProblem, type Operation } from './operation.ts';
 import { findParts, findTriggered, ownedUnits } from './relations.ts';
 import { allowStarts } from './start-locks.ts';
-import { isLauncher, isUp, namesOf, type Unit } from './unit.ts';
+import { isLauncher, isTarget, isUp, leavesProcesses, namesOf, type Unit } from './unit.ts';
 import { recordOwnStart } from './workers.ts';
 
 /** The service may expect its socket from systemd. A socket also fails if its service is refused too often. */
@@ -40,6 +40,9 @@ export async function start(op: Operation, name: string): Promise<number> {
   await resumeTriggers(op, before);
   const outcome = await op.runJob('StartUnit', name);
   const problem = jobProblem(outcome);
+  // Most units need no second snapshot, which costs systemd more than the start itself.
+  const isPlain = !before.isStale && !before.remainsAfterExit && !isTarget(before) && !leavesProcesses(before);
+  if (problem === undefined && isPlain && (await op.activeState(name)) === 'active') return exitCode.ok;
   const after = await op.unit(name);
   const unit = problem === undefined ? await settle(op, after) : after;
   await recordOwnStart(op, unit);
