@@ -18,10 +18,10 @@ import {
   rmSync,
   statSync,
 } from 'node:fs';
-import { findPackageJSON } from 'node:module';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import process from 'node:process';
 import { ignoringCodes } from '@systole/kernel';
+import { nativeModulesOf } from '@systole/linux/native/native-modules';
 import { bootId } from '@systole/linux/system/boot';
 
 /** Maps paths in the runtime to their sources on the host. */
@@ -54,16 +54,6 @@ export function provideRuntime(runtimes: string, packages: string): Runtime {
   removeUnused(runtimes, basename(directory));
   if (!existsSync(directory)) assemble(directory, copied, mounted);
   return { directory, mounted };
-}
-
-/** The build does not contain koffi. It is beside the programs in a package, and further up after an installation with npm. */
-function nativeModulesOf(program: string): Sources {
-  const koffi = findPackageJSON('koffi', program) ?? '';
-  const binary = `@koromix/koffi-linux-${process.arch}`;
-  return new Map([
-    ['node_modules/koffi', dirname(koffi)],
-    [`node_modules/${binary}`, dirname(findPackageJSON(binary, koffi) ?? '')],
-  ]);
 }
 
 function nodeFiles(): Sources {
