@@ -55,8 +55,8 @@ export const targets: readonly Target[] = [
   ...['pgsql', 'redis', 'vip', 'volume'].map(ofAgent),
   {
     name: 'drivers',
-    files: ['packages/ra/drivers/{systemd-*,lease-guard}'],
-    tests: ['packages/ra/test/systemd-*.test.ts', 'packages/daemon/test/host/lease-guards.test.ts'],
+    files: ['packages/ra/drivers/{systemd-unit,lease-guard}', 'packages/ra/drivers/systemd/**'],
+    tests: ['packages/ra/test/systemd/*.test.ts', 'packages/daemon/test/host/lease-guards.test.ts'],
   },
 ];
 

@@ -46,7 +46,8 @@ test('concurrent requests wait and share one status, which is never older than t
   void Promise.race(answers).then(() => (isAnswered = true));
   await vi.advanceTimersByTimeAsync(costMs);
   expect(isAnswered).toBe(false);
-  await vi.advanceTimersToNextTimerAsync();
+  // The longest pause. The next timer may be another one, because test files share the process.
+  await vi.advanceTimersByTimeAsync(2000);
   const reports = await Promise.all(answers);
   expect(new Set(reports).size).toBe(1);
   expect(reports.map((report) => ['service-0', 'service-1', 'service-2'].map((id) => isThere(report, id)))).toEqual(
