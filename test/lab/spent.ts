@@ -77,6 +77,20 @@ export const peakMB = (machine: Machine, isSelected: (command: string) => boolea
     (path) => Number(/^VmHWM:\s+(\d+)/mu.exec(readFileSync(`${path}/status`, 'latin1'))?.[1] ?? 0) / 1024,
   );
 
+/** The sum of all processes' proportional set sizes (PSS), in which a shared page is divided among its users. */
+export const proportionalMB = (machine: Machine): number =>
+  sumOver(
+    machine,
+    () => true,
+    (path) => Number(/^Pss:\s+(\d+)/mu.exec(readFileSync(`${path}/smaps_rollup`, 'latin1'))?.[1] ?? 0) / 1024,
+  );
+
+/** The CPU time of a cgroup of a machine with systemd, including exited processes. The default is the whole machine. */
+export function cgroupMs(machine: Machine, cgroup = ''): number {
+  const stat = readFileSync(`/proc/${machine.pid}/root/sys/fs/cgroup/${cgroup}/cpu.stat`, 'latin1');
+  return Number(/^usage_usec (\d+)/mu.exec(stat)?.[1]) / 1000;
+}
+
 interface Mapping {
   readonly file: string;
   /** In kilobytes: the resident size, and the part of it that is private to the process. */
