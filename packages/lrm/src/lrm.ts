@@ -83,7 +83,7 @@ import {
 import { reportsPromoted, withAssumedRole } from './promoted-role.ts';
 import { Cancellation } from './cancellation.ts';
 import { isAmbiguous, isSelfHealing } from './confirmation.ts';
-import { checkDuration, degraded, enforceCheck, isHotStandby } from './health-check.ts';
+import { checkDuration, checkTarget, degraded, enforceCheck, isHotStandby } from './health-check.ts';
 import { judgeFailingCheck, type Verdict } from './tolerance.ts';
 
 /** Maximum number of queued operations per resource. Further ones are refused; a healthy DC requests only a few. */
@@ -557,7 +557,9 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
       const description = this.#descriptions.of(request.agent);
       report(this.#context, { state, current, outcome, description, changedAt, isTolerated, checkFailures });
     }
-    const delayMs = isTolerated ? verdict.pauseMs : delayToNextRun(this.#context.now, request.intervalMs);
+    const { intervalMs } = request;
+    const periodMs = checkTarget(request) === undefined ? intervalMs : delayToNextRun(this.#context.now, intervalMs);
+    const delayMs = isTolerated ? verdict.pauseMs : periodMs;
     this.#context.emit({ type: 'startTimer', id: intervalTimer(state, key), delayMs });
   }
 

@@ -1,6 +1,6 @@
 /**
- * When a recurring operation runs next. Runs are moved forward to common points in time, because waking the daemon and the
- * resident process costs more than a health check does.
+ * When a monitor with a health check runs next. Runs are moved forward to common points in time, because waking the daemon and the
+ * resident process costs more than the check does. Other operations keep their exact interval, as under Pacemaker.
  */
 import type { Instant } from '@systole/kernel';
 
