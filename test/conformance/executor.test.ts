@@ -348,6 +348,8 @@ class Driver {
     let wasKnown = false;
     const stop = this.executor.listen((effect) => {
       if (effect.type === 'operationCancelled' && effect.operationId === 'cancel') wasKnown = effect.wasKnown;
+      // This is the reply if the operation has a failure record.
+      if (effect.type === 'operationEnded' && effect.operationId === 'cancel') wasKnown = effect.removed.length > 0;
     });
     this.executor.give({ type: 'cancel', operationId: 'cancel', resource: this.#own(resource), operation, intervalMs });
     stop();

@@ -354,7 +354,8 @@ function connections(program: Uint8Array): void {
   sharing.observe('web-ip', []);
   const sample = [{ resource: 'web-ip', opened: ['c00002640050c6336407c000'], closed: ['c00002640050c6336407c001'] }];
   for (let now = 0; !script.isOver && now < 40_000; now += 1000) {
-    const message = readConnectionsMessage(altered(script, sample));
+    // As on the wire, a removed element of an array arrives as null.
+    const message = readConnectionsMessage(JSON.parse(JSON.stringify(altered(script, sample))));
     if (message !== undefined) sharing.delivered(message, false, now);
     sharing.takeTickles(now);
     sharing.takeMessage(now);
