@@ -87,7 +87,7 @@ describe('local data', skipIf(tooSlow, notHere, needs('dpkg-deb', '/lib/systemd/
     expect([await startsOn('n1'), await startsOn('n3')]).toEqual(['', '']);
 
     await cluster.sh('n1', 'systole --force --wait service abandon-data ledger n3');
-    await cluster.lab.machine('n2').boot();
+    await cluster.lab.switchOn('n2');
     await cluster.hasJoined('n2');
     await expect.poll(() => outputOf('n2', 'cat /var/lib/notes/starts'), poll).toBe('n2\n'.repeat(3));
     expect(await outputOf('n2', 'cat /var/lib/ledger/starts')).toBe('n2\n'.repeat(4));
