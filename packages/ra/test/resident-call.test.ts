@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { type ResidentAgent, residentFor } from '../src/resident.ts';
 import { callAgent } from './call-agent.ts';
 
-test('parameters and meta attributes are told apart', async () => {
+test('a call separates parameters from meta attributes', async () => {
   const environment = { OCF_RESKEY_ip: '192.0.2.1', OCF_RESKEY_CRM_meta_interval: '2000', OTHER: '1' };
   const { output } = await callAgent(
     ({ parameters, meta }) => Promise.resolve({ code: 0, output: JSON.stringify([parameters, meta]) }),
