@@ -7,9 +7,10 @@
  */
 import { rmdirSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { ignoringCodes } from '@systole/kernel';
 import { pathOf, type UnitFile } from '../../src/unit-files.ts';
 import { has, isStartedByCluster } from './markers.ts';
-import { readIfPresent, unless, writeWhole } from './files.ts';
+import { readIfPresent, writeWhole } from './files.ts';
 import { jobProblem, type Operation } from './operation.ts';
 import { ownSettings } from './own-settings.ts';
 import { daemonUnits, expiryStatuses, needsMoreTime, restartSetting } from './rules.ts';
@@ -44,7 +45,7 @@ export function mark(name: string, marker: 'prepared' | 'started' | 'suspended')
 export function remove(name: string, ...files: readonly UnitFile[]): void {
   const present = files.filter((file) => has(name, file));
   for (const file of present) rmSync(pathOf(name, file), { force: true });
-  if (present.length > 0) unless(['ENOTEMPTY', 'ENOENT'], () => rmdirSync(dirname(pathOf(name, 'order'))));
+  if (present.length > 0) ignoringCodes(['ENOTEMPTY', 'ENOENT'], () => rmdirSync(dirname(pathOf(name, 'order'))));
 }
 
 const isLoadedWith = ({ name, dropIns: loaded }: Unit, file: UnitFile): boolean => loaded.includes(pathOf(name, file));

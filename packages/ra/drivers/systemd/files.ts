@@ -1,24 +1,16 @@
 /** Synchronous access to small files in /run, /proc and /sys, which may disappear at any time. */
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-
-/** Returns undefined if the work fails with one of these error codes. */
-export function unless<T>(codes: readonly string[], work: () => T): T | undefined {
-  try {
-    return work();
-  } catch (error) {
-    if (codes.includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
-    throw error;
-  }
-}
+import { ignoringCodes } from '@systole/kernel';
 
 /** A process that has exited gives ESRCH, and a cgroup that has been removed gives ENODEV. */
 const gone = ['ENOENT', 'ESRCH', 'ENODEV', 'ENOTDIR'];
 
-export const readIfPresent = (path: string): string | undefined => unless(gone, () => readFileSync(path, 'utf8'));
+export const readIfPresent = (path: string): string | undefined =>
+  ignoringCodes(gone, () => readFileSync(path, 'utf8'));
 
 export const subdirectories = (path: string): readonly string[] =>
-  (unless(gone, () => readdirSync(path, { withFileTypes: true })) ?? [])
+  (ignoringCodes(gone, () => readdirSync(path, { withFileTypes: true })) ?? [])
     .filter((entry) => entry.isDirectory())
     .map(({ name }) => name);
 

@@ -1,5 +1,6 @@
 /** Finds, describes and signals the processes of units. It starts no process, and does not need systemd. */
-import { readIfPresent, subdirectories, unless } from './files.ts';
+import { ignoringCodes } from '@systole/kernel';
+import { readIfPresent, subdirectories } from './files.ts';
 import type { UnitProcess } from './rules.ts';
 import type { Unit } from './unit.ts';
 
@@ -7,9 +8,9 @@ const cgroupRoots = ['/sys/fs/cgroup', '/sys/fs/cgroup/systemd'];
 
 /** A process of another PID namespace is listed as 0. */
 const membersOf = (directory: string): readonly number[] =>
-  (unless(['EOPNOTSUPP', 'ENOTSUP'], () => readIfPresent(`${directory}/cgroup.procs`))?.match(/\d+/gu) ?? []).map(
-    Number,
-  );
+  (
+    ignoringCodes(['EOPNOTSUPP', 'ENOTSUP'], () => readIfPresent(`${directory}/cgroup.procs`))?.match(/\d+/gu) ?? []
+  ).map(Number);
 
 const processesBelow = (directory: string): readonly number[] => [
   ...membersOf(directory),
@@ -32,7 +33,7 @@ export const processesByName = (name: string): readonly number[] =>
     .flatMap((slice) => membersOf(`${slice}/${name}`));
 
 export function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
-  for (const pid of pids) if (pid !== 0) unless(['ESRCH'], () => process.kill(pid, signal));
+  for (const pid of pids) if (pid !== 0) ignoringCodes(['ESRCH'], () => process.kill(pid, signal));
 }
 
 /** Leaves out the processes that have exited. */
@@ -54,7 +55,7 @@ export const ticksAt = (timeMs: number): number =>
 /** The disk counters of these processes. Undefined if the kernel has none. */
 export const diskCounters = (pids: readonly number[]): string | undefined =>
   pids
-    .map((pid) => unless(['EACCES', 'EPERM'], () => readIfPresent(`/proc/${pid}/io`)) ?? '')
+    .map((pid) => ignoringCodes(['EACCES', 'EPERM'], () => readIfPresent(`/proc/${pid}/io`)) ?? '')
     .join('')
     .match(/^(?:read|write)_bytes.*/gmu)
     ?.join();
