@@ -10,7 +10,7 @@ kept_attribute=volume-kept-$primitive
 differences_attribute=volume-differences-$primitive
 
 keep_retry_ms=60000
-# DRBD writes its bitmap shortly after each range of a verification.
+# DRBD writes its bitmap shortly after each range of a verification, however long that range takes.
 bitmap_attempts=10
 # Each batch takes one pass over the inode tables.
 blocks_per_lookup=500
@@ -50,7 +50,8 @@ find_differing_blocks() {
 	attempts=0
 	until list_marked_blocks >"$incident/blocks" && read_state &&
 		[ "$(awk '{ sum += $2 } END { printf "%.0f", sum * 4 }' "$incident/blocks")" = "$unsynced_kib" ]; do
-		attempts=$((attempts + 1))
+		read_state || return
+		if [ -n "$verifying" ]; then attempts=0; else attempts=$((attempts + 1)); fi
 		[ $attempts -lt $bitmap_attempts ] || return
 		sleep 1
 	done

@@ -142,6 +142,13 @@ describe('a complete comparison', () => {
     expect([node.attribute(kept), keptFile(node, '3+2')?.length]).toEqual([undefined, 8192]);
   });
 
+  test('waits for the bitmap until a slow range has been verified', () => {
+    const node = markBlocks(secondary(), [3]).set({ drbd: { replication: 'VerifyT', unsyncedKib: '8' } });
+    node.after('sleep 1', { drbd: { replication: 'Established', unsyncedKib: '4' } }, { first: 15 }).run('monitor');
+    expect(keptFile(node, 'blocks')).toBe('3 1\n');
+    expect(node.attribute(kept)).toMatch(/^4 kept/u);
+  });
+
   const chosen = (): Machine =>
     damage(primary().write(`stand-ins/attributes/${request}`, 'repair'), 40).set({ cluster: { peerKept: '4 kept' } });
 
