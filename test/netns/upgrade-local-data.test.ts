@@ -16,7 +16,12 @@ ExecStart=/bin/sh -c 'echo started >>/var/lib/notes/starts; exec sleep infinity'
 END
 systemctl daemon-reload`;
 
-const skipped = skipIf(tooSlow, notHere, needs('dpkg-deb', '/lib/systemd/systemd').unmet, await withoutRelease());
+const skipped = skipIf(
+  tooSlow,
+  notHere,
+  needs('dpkg-deb', '/lib/systemd/systemd', 'ipmi_sim', 'fence_ipmilan').unmet,
+  await withoutRelease(),
+);
 
 describe('an upgrade', { ...skipped, timeout: 900_000 }, () => {
   test('binds a service whose data was found, without restarting it', async () => {
@@ -24,7 +29,8 @@ describe('an upgrade', { ...skipped, timeout: 900_000 }, () => {
     await using cluster = await SystemdCluster.open(oldPackage, ['n1', 'n2'], { usesApt: true });
     await cluster.onAll(`${install}\ncp ${newPackage} /root`);
     await cluster.form();
-    await cluster.configure('property fencing-enabled=false');
+    await cluster.enableFencing();
+    await cluster.configure('property fencing-action=off');
     await cluster.sh('n2', 'systemctl start notes; systole service add notes --unit notes');
     const starts = await cluster.sh('n2', 'cat /var/lib/notes/starts');
 
