@@ -33,6 +33,7 @@ type ConfigurationFacts = Pick<
   | 'hasOnlyStateless'
   | 'recoveryClassOf'
   | 'pairAdvice'
+  | 'isFencingEnabled'
   | 'keepsFencedOff'
   | 'leftovers'
   | 'violations'
@@ -65,6 +66,7 @@ export class ConfigurationReader {
         ...(isPlainPair(state.cib.configuration, false)
           ? { pairAdvice: pairFencingAdvice(state.cib.configuration) }
           : {}),
+        isFencingEnabled: clusterOption(state.cib.configuration, 'fencing-enabled'),
         keepsFencedOff: clusterOption(state.cib.configuration, 'fencing-action') !== 'reboot',
         leftovers: leftoversIn(state.cib.configuration),
       };

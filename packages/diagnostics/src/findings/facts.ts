@@ -48,6 +48,7 @@ export interface FindingFacts {
   readonly recoveryClassOf?: (resource: string) => RecoveryClass;
   /** The next step for two nodes without fence devices, unless an arbiter or a witness votes. */
   readonly pairAdvice?: string;
+  readonly isFencingEnabled?: boolean;
   /** `fencing-action` keeps fenced nodes off, so a remedy must not reboot them. */
   readonly keepsFencedOff?: boolean;
   readonly fencing?: Pick<FencingAssessment, 'unusable' | 'powerOns'>;

@@ -76,11 +76,11 @@ function guestFindings({ name, machine = name, state }: NodeRow, { failures }: S
   ];
 }
 
-function offline({ name }: NodeRow, { departures, devicesFor }: FindingFacts): StatusFinding {
+function offline({ name }: NodeRow, { departures, devicesFor, isFencingEnabled }: FindingFacts): StatusFinding {
   const departure = departures.get(name);
-  // With fencing enabled, the node would be unclean. Without it, its resources were started elsewhere even if they
-  // still run there.
-  const isUnproven = departure?.isLost === true;
+  // With fencing, a lost node that is not unclean had not joined yet, and ran nothing. Without it, its resources were
+  // started elsewhere even if they still run there.
+  const isUnproven = departure?.isLost === true && isFencingEnabled !== true;
   const doubt = isUnproven
     ? '; fencing is disabled, so its resources may be running both there and on other nodes (split brain)'
     : '';

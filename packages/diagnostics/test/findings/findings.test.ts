@@ -46,14 +46,15 @@ describe('the status', () => {
 
   test('warns that an unfenced lost node may still run services, until it is confirmed down', () => {
     const away = report({ nodes: [node('n1'), node('n2', { state: 'offline' })] });
-    const told = (departure: Departure): string =>
-      collectFindings(away, now, { ...noFacts, departures: new Map([['n2', departure]]) })
+    const told = (departure: Departure, isFencingEnabled = false): string =>
+      collectFindings(away, now, { ...noFacts, isFencingEnabled, departures: new Map([['n2', departure]]) })
         .map(formatStatusFinding)
         .join('\n');
     expect(told({ at: now, text: 'it was lost', isLost: true })).toMatch(
       /fencing is disabled.*may be running both there and on other nodes/,
     );
-    expect(told({ at: now, text: 'it was fenced' })).not.toMatch(/fencing is off/);
+    expect(told({ at: now, text: 'it was fenced' })).not.toMatch(/fencing is disabled/);
+    expect(told({ at: now, text: 'it was lost', isLost: true }, true)).not.toMatch(/fencing is disabled/);
   });
 
   test('reports that Corosync is not running before reporting the consequences', () => {
