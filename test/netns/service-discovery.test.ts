@@ -54,17 +54,20 @@ describe('service discovery', skipIf(tooSlow, notHere, needs('dpkg-deb', 'setpri
     await expect
       .poll(() => run('n1', 'systole service add notes --unit recorder 2>&1'), poll)
       .toMatch(/notes was not added: .*notes keeps data in \/var\/spool\/drafts/);
-    const added = await must('n1', 'systole service add notes --unit recorder --local-data');
-    expect(added).toMatch(/will not be compared: \/etc\/notes\/node\.key\./);
-    expect(added).toContain('only on n1, with the data that it finds there');
-    await must('n1', 'systole resource meta notes delete data-storage');
-    await expect
-      .poll(() => run('n1', 'systole service show notes'), poll)
-      .toMatch(/storage: +local \(\/var\/spool\/drafts, on n1\)/);
+    expect(await must('n1', 'systole --dry-run service add notes --unit recorder --local-data')).toContain(
+      'only on n1, with the data that it finds there',
+    );
+    expect(await must('n1', 'systole service add notes --unit recorder --no-data')).toMatch(
+      /will not be compared: \/etc\/notes\/node\.key\./,
+    );
     expect(await run('n1', 'systole cluster health')).not.toContain('/etc/notes');
     await must('n2', 'echo broken >/etc/notes/main.conf');
     expect(await run('n1', 'systole cluster health')).toMatch(/main\.conf on n\d differs/);
     await must('n2', 'echo valid >/etc/notes/main.conf');
+    await must('n1', 'systole service set notes --unset no-data');
+    await expect
+      .poll(() => run('n1', 'systole service show notes'), poll)
+      .toMatch(/storage: +local \(\/var\/spool\/drafts, on n1\)/);
     expect(await must('n1', 'systole service remove notes')).toContain('recorder.service stays disabled');
 
     const assumption = 'The analysis assumes that idle keeps no data on a local disk.';
