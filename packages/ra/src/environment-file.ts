@@ -13,8 +13,8 @@ export interface Assignment {
   readonly value: string;
   /** The value as it is written, with its quotes and backslashes. */
   readonly source: string;
-  /** `unbalanced`: the closing quote is missing, or text follows it. */
-  readonly quoting: 'none' | 'single' | 'double' | 'unbalanced';
+  /** `partial`: a `#` follows the closing quote. `unbalanced`: that quote is missing, or other text follows it. */
+  readonly quoting: 'none' | 'single' | 'double' | 'partial' | 'unbalanced';
 }
 
 export interface ParsedEnvironment {
@@ -29,8 +29,8 @@ type Value = Pick<Assignment, 'value' | 'source' | 'quoting'>;
 const emptyLine = /[^\S\n]*(?:[#;][^\n]*)?(?:\n|$)/y;
 const nameAndEquals = /[^\S\n]*(?:export[ \t]+)?([^=\n]*)=[ \t]*/y;
 const restOfLine = /([^\n]*)\n?/y;
-const singleQuoted = /('[^']*')[ \t]*(?:\n|$)/y;
-const doubleQuoted = /("(?:[^"\\]|\\.)*")[ \t]*(?:\n|$)/sy;
+const singleQuoted = /('[^']*')[ \t]*(?=[#\n]|$)/y;
+const doubleQuoted = /("(?:[^"\\]|\\.)*")[ \t]*(?=[#\n]|$)/sy;
 const unquoted = /((?:[ \t]*(?:[^\\ \t\n]|\\.|\\$))*)[ \t]*\n?/sy;
 /** The same, but a backslash does not join a line that is blank, a comment or an assignment. */
 const unquotedForCommand =
@@ -81,19 +81,17 @@ function readValue(first: string, take: (pattern: RegExp) => string | undefined,
     return { source: line, quoting: 'unbalanced', value: line.replace(/^(["'])(.*)\1$/s, '$2') };
   }
   const inner = source.slice(1, -1);
-  if (first === "'") return { source, quoting: 'single', value: inner };
-  return { source, quoting: 'double', value: inner.replaceAll(/\\["\\$`\n]/g, unescape) };
+  const value = first === "'" ? inner : inner.replaceAll(/\\["\\$`\n]/g, unescape);
+  const rest = take(unquoted) ?? '';
+  if (rest === '') return { source, quoting: first === "'" ? 'single' : 'double', value };
+  return { source: `${source} ${rest}`, quoting: 'partial', value: value + rest.replaceAll(/\\.?/gs, unescape) };
 }
 
 /** The value with the backslashes of a single line kept, because existing passwords may contain them. */
 export function literalValue({ quoting, source, value }: Assignment): string {
-  if (source.includes('\n') || quoting === 'unbalanced') return value;
+  if (source.includes('\n') || quoting === 'partial' || quoting === 'unbalanced') return value;
   return quoting === 'none' ? source : source.slice(1, -1);
 }
-
-/** What looks like a comment is part of the value, as for systemd. */
-export const hasTrailingComment = ({ quoting, source }: Assignment): boolean =>
-  quoting === 'none' && /[ \t]#/.test(source);
 
 /** For settings, where a probable mistake is reported instead of being passed on. */
 export function checkedEnvironment(text: string): {
@@ -101,7 +99,8 @@ export function checkedEnvironment(text: string): {
   readonly invalidLines: readonly number[];
 } {
   const { assignments, ignored } = parseEnvironment(text);
-  const isMisquoted = ({ quoting, source }: Assignment): boolean => quoting === 'unbalanced' || /^[“‘]/.test(source);
+  const isMisquoted = ({ quoting, source }: Assignment): boolean =>
+    quoting === 'partial' || quoting === 'unbalanced' || /^[“‘]/.test(source);
   const valueOf = (one: Assignment): string => (one.quoting === 'none' ? literalValue(one).trim() : one.value);
   return {
     variables: Object.fromEntries(
@@ -131,8 +130,10 @@ export function possibleValues(text: string): readonly { readonly name: string; 
       unwrapped(source),
       unwrapped(source).replaceAll(/\\\n|\\(.)/g, '$1'),
       ...(quoting === 'double' ? [value.replaceAll(String.raw`\n`, '\n')] : []),
-      ...(quoting === 'none' || quoting === 'unbalanced' ? [unwrapped(source.replace(/[ \t]+#.*/, ''))] : []),
-      ...(quoting === 'unbalanced' ? source.split(/["']/) : []),
+      ...(quoting === 'none' || quoting === 'partial' || quoting === 'unbalanced'
+        ? [unwrapped(source.replace(/[ \t]+#.*/, ''))]
+        : []),
+      ...(quoting === 'partial' || quoting === 'unbalanced' ? source.split(/["']/) : []),
     ];
     const lines = readings.flatMap((reading) => reading.split(/\\?\n/)).map((part) => part.trim());
     return [...new Set([value, ...lines])].filter((one) => one !== '').map((one) => ({ name, value: one }));

@@ -16,6 +16,10 @@ const valuesOf = (text: string) => parseEnvironment(text).assignments.map(({ nam
 test.for([
   ['A =  two  words \t', 'two  words'],
   ['A=a#b # c', 'a#b # c'],
+  ['A= #c', '#c'],
+  ['A="b c" # d "e" ', 'b c# d "e"'],
+  ["A='b'#c", 'b#c'],
+  [String.raw`A="a" # c\d`, 'a# cd'],
   ['A=say "hi"', 'say "hi"'],
   ['A=', ''],
   [String.raw`A=a\ \$\\\"\ `, String.raw`a $\" `],
@@ -70,8 +74,20 @@ test('a settings file may have comments, quotes and any line endings', () => {
 });
 
 test('a line of a settings file that is not an assignment is reported by its number', () => {
-  const text = ['A=1', 'no assignment', 'B="open', 'C=“typographic”', 'D=continued \\', 'here', '1E=x'].join('\n');
-  expect(checkedEnvironment(text)).toEqual({ variables: { A: '1', D: 'continued here' }, invalidLines: [2, 3, 4, 7] });
+  const text = [
+    'A=1',
+    'no assignment',
+    'B="open',
+    'C=“typographic”',
+    'D=continued \\',
+    'here',
+    '1E=x',
+    'F="a" # b',
+  ].join('\n');
+  expect(checkedEnvironment(text)).toEqual({
+    variables: { A: '1', D: 'continued here' },
+    invalidLines: [2, 3, 4, 7, 8],
+  });
 });
 
 test('formatted variables are read back unchanged', () => {
@@ -92,10 +108,9 @@ test.for([
   expect(possibleValues(text).map(({ value }) => value)).toEqual(expect.arrayContaining([...values]));
 });
 
-test('the command agent warns of a comment after a value, and keeps it as systemd does', () => {
+test('the command agent reads a # after a value as systemd does', () => {
   const reader = join(import.meta.dirname, '../agents/command/read-environment.ts');
-  const input = 'A=b # note\nB=x#y\nC="a # b"\n';
+  const input = 'A=b # note\nB=x#y\nC="a" # b\n';
   const { stdout, stderr } = spawnSync(process.execPath, [reader], { input, encoding: 'utf8' });
-  expect(stdout).toContain("export A='b # note'");
-  expect(stderr.match(/line \d+ .* has a #/g)).toEqual(['line 1 of the environment file has a #']);
+  expect({ stdout, stderr }).toEqual({ stdout: "export A='b # note'\nexport B='x#y'\nexport C='a# b'\n", stderr: '' });
 });

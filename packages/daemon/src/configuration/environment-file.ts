@@ -1,6 +1,6 @@
 /** The `environment_file` setting: variables that the site's agents and webhooks need, such as a proxy or cloud credentials. */
 import { readFileBounded } from '@systole/linux/system/bounded-files';
-import { checkedEnvironment, hasTrailingComment, parseEnvironment } from '@systole/ra/environment-file';
+import { checkedEnvironment } from '@systole/ra/environment-file';
 import { readProxy } from './proxy.ts';
 import type { SettingsFile } from './settings-file.ts';
 
@@ -23,11 +23,6 @@ export function readEnvironmentFile(
     file.refuse(['environment_file'], `is not UTF-8 (${path}:${undecoded + 1}); save the file as UTF-8`);
     return {};
   }
-  for (const { line } of parseEnvironment(text).assignments.filter(hasTrailingComment))
-    file.warn(
-      ['environment_file'],
-      `has a # that is part of a value (${path}:${line}); put a comment on its own line, or the value in quotes`,
-    );
   const { variables, invalidLines } = checkedEnvironment(text);
   for (const line of invalidLines)
     file.refuse(['environment_file'], `has an invalid line (${path}:${line}); write NAME=value or NAME="value"`);

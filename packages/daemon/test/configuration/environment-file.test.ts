@@ -27,10 +27,10 @@ test.for(['latin1', 'utf16le'] as const)('a value in %s is refused instead of be
   expect(read(encoding)).toEqual({ ok: false, error: [expect.stringMatching(/is not UTF-8 \(.*:1\)/)] });
 });
 
-test('a comment may have any encoding, and one after a value is reported', () => {
+test('a comment may have any encoding, and a # after a value is part of it', () => {
   writeFileSync(join(directory, 'comments'), '# Zürich\nREGION=eu # main\nA="b # c"\n', 'latin1');
   expect(read('comments')).toMatchObject({
-    value: { environment: { REGION: 'eu # main' }, warnings: [expect.stringMatching(/part of a value \(.*:2\)/)] },
+    value: { environment: { REGION: 'eu # main' }, warnings: [] },
   });
 });
 

@@ -1,7 +1,7 @@
 /** Converts the environment file on standard input to shell commands. Warnings never quote a line, which may hold a secret. */
 import { readFileSync } from 'node:fs';
 import process from 'node:process';
-import { hasTrailingComment, literalValue, parseCommandEnvironment } from '../../src/environment-file.ts';
+import { literalValue, parseCommandEnvironment } from '../../src/environment-file.ts';
 
 const warn = (line: number, text: string): void =>
   void process.stderr.write(`warning: line ${line} of the environment file ${text}\n`);
@@ -18,11 +18,6 @@ const commands = assignments.map((assignment) => {
     warn(
       line,
       'has a backslash that systemd would remove, but Systole keeps; put the value in single quotes, without escapes',
-    );
-  if (hasTrailingComment(assignment))
-    warn(
-      line,
-      'has a # after its value, which is kept, as by systemd; put a comment on its own line, or the value in quotes',
     );
   return `export ${name}='${value.replaceAll("'", String.raw`'\''`)}'\n`;
 });
