@@ -108,6 +108,8 @@ async function openMachines(): Promise<Machines> {
 async function begin({ lab, systole }: Machines): Promise<void> {
   const first = await systole('n1', '--json', 'takeover', 'begin');
   const { token } = JSON.parse(first.stdout) as { readonly token: string };
+  const key = (await lab.machine('n1').run('cat', '/etc/systole/key')).trim();
+  expect(Buffer.from(token.slice(token.indexOf('.') + 1), 'base64url').toString()).not.toContain(key);
   for (const node of ['n2', 'n3']) expect(await systole(node, 'takeover', 'begin', token)).toMatchObject({ code: 0 });
   await lab.settled(nodes, 120_000);
 }

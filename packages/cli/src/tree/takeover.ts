@@ -28,8 +28,8 @@ export const takeover: Level = {
       summary: 'form the Systole cluster alongside Pacemaker, which keeps managing the services',
       safety: 'takeover',
       details:
-        'On the first node, reads corosync.conf, starts the daemon and prints a token, which contains the cluster key. ' +
-        'On the other nodes, give - as TOKEN: it then prompts for the token or reads standard input, where no other user can see it. Use --dry-run to preview the configuration file.',
+        'On the first node, reads corosync.conf, starts the daemon and prints a token. ' +
+        'Root on the other nodes exchanges it for the cluster key over TLS, on TCP port 5415. With - as TOKEN, the command prompts for it or reads standard input. Use --dry-run to preview the configuration file.',
       arguments: [optional('TOKEN', 'text')],
       run: async (context, args) => (await import('../commands/takeover/begin.ts')).begin(context, args),
     },

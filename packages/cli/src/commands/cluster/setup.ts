@@ -87,15 +87,17 @@ export async function init(context: Context, args: readonly string[]): Promise<v
     (grace === undefined ? '' : `${grace.text}\n`) +
       `This machine is the first node of cluster ${token.cluster}. Start it with: systole cluster start\n` +
       (namesNoNode(token) ? 'Then add the name of each additional machine here: systole cluster add NAME\n' : '') +
-      `Keep this token secret. It is valid for ${initialLifetime}, and for ${exposedLifetimeMs / 60_000} minutes after its first use; "systole cluster token" prints a new one.\n` +
+      `Keep this token secret. ${initialValidity}; "systole cluster token" prints a new one.\n` +
       `On each additional machine, which must reach TCP port ${token.port} of this one, run:\n  systole cluster join ${text}${token.isOverCorosync === true ? '' : ' --address ITS-ADDRESS'}`,
   );
 }
 
 const initialLifetime = '24h';
 
+export const initialValidity = `It is valid for ${initialLifetime}, and for ${exposedLifetimeMs / 60_000} minutes after its first use`;
+
 /** Returns a token that the other machines exchange for `real`, so that the cluster key is never on a command line. */
-async function offerInitialToken(
+export async function offerInitialToken(
   file: string,
   real: Token,
 ): Promise<{ readonly text: string; readonly expiresAt: string }> {
@@ -159,10 +161,9 @@ export async function join(context: Context, args: readonly string[]): Promise<v
     isInvitation(text) && readInvitation(text).isOverCorosync !== true
       ? await withLocalAddress(context, values)
       : values;
-  const isKeyless = isInvitation(text) || isInitial(text);
-  if (isKeyless && context.options.isDryRun)
+  if (isKeyless(text) && context.options.isDryRun)
     return context.answer({ isDryRun: true }, 'would join the cluster; the token has not been used');
-  const token = readToken(isKeyless ? await redeem(text) : text);
+  const token = await obtainToken(text);
   const file = await setUp(context, token, placed, true);
   if (file === undefined) return;
   context.answer(
@@ -170,6 +171,12 @@ export async function join(context: Context, args: readonly string[]): Promise<v
     `This machine is now a node of cluster ${token.cluster}. Start it with: systole cluster start`,
   );
 }
+
+const isKeyless = (text: string): boolean => isInvitation(text) || isInitial(text);
+
+/** The settings and the cluster key that a printed token stands for. */
+export const obtainToken = async (text: string): Promise<Token> =>
+  readToken(isKeyless(text) ? await redeem(text) : text);
 
 /** Writes the files and prints warnings. @returns the file's path, or undefined for a dry run. */
 async function setUp(

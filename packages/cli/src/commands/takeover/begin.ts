@@ -22,9 +22,9 @@ import { corosyncGrace } from '@systole/takeover/corosync-grace';
 import { siteEnvironment } from '@systole/takeover/site-environment';
 import { newKey, writeKey } from '../cluster/key-file.ts';
 import { readSecret } from '../../shell/secret-input.ts';
-import { readToken, writeToken } from '../cluster/join-token.ts';
 import { DIRECTORY } from '../cluster/node-files.ts';
 import { networkPreflight } from '../cluster/preflight.ts';
+import { initialValidity, obtainToken, offerInitialToken } from '../cluster/setup.ts';
 import { outputOf, pacemakerDropIns, textOf } from './machine.ts';
 
 /** Corosync is still using the default port, 5405. */
@@ -38,7 +38,7 @@ export async function begin(context: Context, [text]: readonly string[]): Promis
   if (existsSync(file) && !isDone)
     throw new SystoleError('refused', `${file} already exists: this machine is already a Systole cluster node`);
   const { settings, notes } = await translated();
-  const joined = text === undefined ? undefined : readToken(text === '-' ? readSecret(context, 'Token').trim() : text);
+  const given = text === '-' ? readSecret(context, 'Token').trim() : text;
   const environment = siteEnvironment(textOf);
   const hasEnvironment = Object.keys(environment.variables).length > 0;
   const environmentFile = join(DIRECTORY, 'environment');
@@ -58,6 +58,7 @@ export async function begin(context: Context, [text]: readonly string[]): Promis
     const plan = { node: settings.node, nodes: settings.nodes, address: link?.address, port: PORT, isJoining: false };
     for (const remark of await networkPreflight(plan)) context.remark(`note: ${remark}`);
   }
+  const joined = given === undefined || isDone ? undefined : await obtainToken(given);
   const key = isDone ? readFileSync(join(DIRECTORY, 'key'), 'utf8').trim() : (joined?.key ?? newKey());
   if (!isDone) {
     mkdirSync(DIRECTORY, { recursive: true, mode: 0o755 });
@@ -74,13 +75,17 @@ export async function begin(context: Context, [text]: readonly string[]): Promis
     context.remark(`cannot start systoled with systemctl; start it manually: systoled --config ${file}`);
   // Only now, because starting the daemon would also start a wanted unit that Pacemaker has stopped.
   writeDropIn(context, 'dependencies', 'Unit', dependencies);
-  const token = writeToken({ cluster: settings.cluster, key, port: PORT, nodes: settings.nodes });
-  const others = settings.nodes.filter((name) => name !== settings.node);
+  const { cluster, nodes } = settings;
+  const facts = { cluster, configuration: file, nodes };
+  const result = `This machine is now a node of the new cluster ${cluster}. Pacemaker is still managing the services.`;
+  if (given !== undefined) return context.answer(facts, result);
+  const { text: token, expiresAt } = await offerInitialToken(file, { cluster, key, port: PORT, nodes });
+  const others = nodes.filter((name) => name !== settings.node);
   context.answer(
-    { cluster: settings.cluster, configuration: file, nodes: settings.nodes, token },
-    text === undefined
-      ? `This machine is now a node of the new cluster ${settings.cluster}. Pacemaker is still managing the services.\nOn ${others.join(', ')}, run "systole takeover begin -" and paste this token, which contains the cluster key:\n  ${token}\nThen, on any node, run systole takeover watch or systole takeover switch`
-      : `This machine is now a node of the new cluster ${settings.cluster}. Pacemaker is still managing the services.`,
+    { ...facts, token, expiresAt },
+    `${result}\nKeep this token secret. ${initialValidity}; repeat this command for a new one.\n` +
+      `On ${others.join(', ')}, which must reach TCP port ${PORT} of this machine, run:\n  systole takeover begin ${token}\n` +
+      'Then, on any node, run systole takeover watch or systole takeover switch',
   );
 }
 
