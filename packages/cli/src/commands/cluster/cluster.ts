@@ -5,13 +5,17 @@ import { formatStatusFinding } from '@systole/diagnostics/findings/format';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
 import { durationArgument } from '../../shell/arguments.ts';
 import type { Context } from '../../shell/context.ts';
-import { needNoKills } from '../../shell/kills.ts';
+import { ignoreRequestError } from '../../shell/failure.ts';
+import { killsDuring, needNoKills } from '../../shell/kills.ts';
 import { until } from '../../shell/until.ts';
 import { controlDaemon, type ServiceAction } from './daemon-service.ts';
 
 export async function service(context: Context, action: ServiceAction): Promise<void> {
-  const control = (): void => controlDaemon(action, context.options.config);
-  let killed: readonly string[] = [];
+  const killed: string[] = [];
+  const control = async (): Promise<void> => {
+    if (action === 'restart') killed.push(...(await restartDaemon(context)));
+    else await controlDaemon(action, context.options.config);
+  };
   if (action === 'restart' && !context.options.isForced) {
     const [{ execute, startRun }, { restartNode }] = await Promise.all([
       import('../../shell/procedure.ts'),
@@ -19,13 +23,23 @@ export async function service(context: Context, action: ServiceAction): Promise<
     ]);
     const run = startRun(context);
     await execute(context, restartNode(run), control);
-    killed = run.killed;
-  } else control();
+    killed.push(...run.killed);
+  } else await control();
   const { waitMs } = context.options;
   if (waitMs !== undefined && (action === 'start' || action === 'restart'))
     await waitForStartup(context, [`${Math.ceil(waitMs / 1000)}s`]);
   needNoKills(killed, 'The daemon was restarted.');
   context.answer({ service: 'systoled', action }, '');
+}
+
+/** Returns the programs that the daemon has killed as it shut down. One that does not respond must still be restarted. */
+async function restartDaemon(context: Context): Promise<readonly string[]> {
+  const { client, options } = context;
+  const restart = (): Promise<void> => controlDaemon('restart', options.config);
+  const [cib, status] = (await Promise.all([client.cib(), client.status()]).catch(ignoreRequestError)) ?? [];
+  if (cib !== undefined && status !== undefined) return await killsDuring(context, { cib, status }, restart);
+  await restart();
+  return [];
 }
 
 export async function statusIfRunning(context: Context): Promise<StatusReport | undefined> {

@@ -1,7 +1,7 @@
 /** Controls the daemon's systemd unit, and reports the daemon's own error if it does not start. */
 import { existsSync } from 'node:fs';
 import { printable, SystoleError } from '@systole/kernel';
-import { runFileSync } from '@systole/machine/system/run-file';
+import { type RunFailure, runFile, runFileSync } from '@systole/machine/system/run-file';
 import { DEFAULT_CONFIG } from '../../shell/context.ts';
 import { runCheck } from './check-node-file.ts';
 
@@ -15,15 +15,23 @@ const startAgain = 'Fix the cause, then run systole cluster start again. Full lo
 export type ServiceAction = 'start' | 'restart' | 'enable' | 'disable';
 
 /** @throws SystoleError `failed`. `file` is only used in the advice for machines without systemd. */
-export function controlDaemon(action: ServiceAction | 'stop', file = DEFAULT_CONFIG, remedy = startAgain): void {
+export async function controlDaemon(
+  action: ServiceAction | 'stop',
+  file = DEFAULT_CONFIG,
+  remedy = startAgain,
+): Promise<void> {
   const isStart = action === 'start' || action === 'restart';
   // Clears the start limit that earlier failures have reached. It fails harmlessly if the unit is not loaded.
   if (isStart) runFileSync('systemctl', ['reset-failed', UNIT], { stdio: 'ignore' });
   const since = Date.now();
-  const { status, stderr, error } = runFileSync('systemctl', [action, UNIT]);
-  if (error !== undefined) {
+  const failure = await runFile('systemctl', [action, UNIT]).then(
+    () => undefined,
+    (error: unknown) => error as RunFailure,
+  );
+  const { code: status = 0, stderr = '' } = failure ?? {};
+  if (typeof status === 'string') {
     throw new SystoleError('failed', `systemd is not available; start the daemon manually: systoled --config ${file}`, {
-      cause: error,
+      cause: failure,
     });
   }
   // The console outlives the daemon, to report that it is down. That is of no use on a machine that is being retired.

@@ -69,15 +69,15 @@ export async function startNewNode<Result>(
     const notes = [...preflight(true), ...(await networkNotes(token, values, false))];
     for (const note of notes) context.remark(`note: ${note}`);
     mayBeEnabled = true;
-    controlDaemon('enable');
+    await controlDaemon('enable');
     if (watchdogS !== undefined) context.remark(resetWarning(watchdogS));
-    controlDaemon('start', DEFAULT_CONFIG, 'Full log: journalctl -u systoled');
+    await controlDaemon('start', DEFAULT_CONFIG, 'Full log: journalctl -u systoled');
     const report = await context.client.status();
     if (watchdogS !== undefined) checkArmed(report, watchdogS);
     interruption.signal.throwIfAborted();
     return await finish();
   } catch (error) {
-    if (mayBeEnabled) for (const action of ['stop', 'disable'] as const) controlDaemon(action);
+    if (mayBeEnabled) for (const action of ['stop', 'disable'] as const) await controlDaemon(action);
     for (const path of directories.flatMap((directory) => entriesOf(directory).concat(directory)))
       if (!before.has(path)) rmSync(path, { recursive: true, force: true });
     if (!mayBeEnabled) throw error;

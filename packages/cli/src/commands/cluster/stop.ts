@@ -1,15 +1,14 @@
 /** `systole cluster stop`. With `--wait`, the services move before the daemon stops, while the node can still take them back. */
-import type { ForcedStop, StatusReport } from '@systole/api';
+import type { StatusReport } from '@systole/api';
 import { clusterOption } from '@systole/cib';
-import { forcedStopOf, killedHeadline, killedPrograms } from '@systole/diagnostics/outcome/killed-programs';
+import { killedHeadline } from '@systole/diagnostics/outcome/killed-programs';
 import type { PlannedChange } from '@systole/diagnostics/outcome/verdict';
 import { emptied, unspecific } from '@systole/diagnostics/outcome/wanted-state';
 import { sh, SystoleError } from '@systole/kernel';
 import { type AttributeUpdate, withAttributeUpdate } from '@systole/language/edits/operation';
 import { noWayOutWarning } from '@systole/procedures/watchdog';
 import type { Context } from '../../shell/context.ts';
-import { ignoreRequestError } from '../../shell/failure.ts';
-import { needNoKills } from '../../shell/kills.ts';
+import { killsDuring, needNoKills } from '../../shell/kills.ts';
 import { confirmDeparture, warnOfQuorumLoss } from '../../shell/procedure.ts';
 import { warnOfLowerResilience } from '../../shell/resilience.ts';
 import { planChange } from '../../shell/unasked-stops.ts';
@@ -90,8 +89,7 @@ async function drain(context: Context, node: string, waitMs: number): Promise<vo
 }
 
 /**
- * Calls `begin`, and waits until the daemon has exited. Returns a description of each program that was killed meanwhile. The daemon
- * may exit right after a kill, so these come from its event stream.
+ * Calls `begin`, and waits until the daemon has exited. Returns a description of each program that was killed meanwhile.
  *
  * @throws SystoleError `timedOut`, listing the resources that are still running.
  */
@@ -101,23 +99,10 @@ export async function shutDownAndWait(
   timeoutMs: number,
   begin: () => Promise<unknown>,
 ): Promise<readonly string[]> {
-  const cib = await context.client.cib();
-  const forcedStops: ForcedStop[] = [];
-  const stream = new AbortController();
-  const listen = async (): Promise<void> => {
-    for await (const row of context.client.eventStream(stream.signal))
-      if (row.event === 'resource.killed') forcedStops.push(forcedStopOf(row));
-  };
-  // The stream breaks when the daemon exits.
-  const listening = listen().catch(ignoreRequestError);
-  try {
+  return await killsDuring(context, { cib: await context.client.cib(), status: before }, async () => {
     await begin();
     await untilGone(context, before.node, timeoutMs);
-  } finally {
-    stream.abort();
-    await listening;
-  }
-  return killedPrograms({ cib, status: before }, { forcedStops }, () => true);
+  });
 }
 
 async function untilGone(context: Context, node: string, timeoutMs: number): Promise<void> {

@@ -170,9 +170,9 @@ function rebootHost({
       const failure = machineProblem() ?? (await otherStarters(await client.cib(), await client.status())).problem;
       return failure === undefined ? { restart: isIfNeeded ? await neededRestart() : 'machine' } : { failure };
     },
-    restart: (what) => {
+    restart: async (what) => {
       if (what === 'machine') return rebootMachine();
-      controlDaemon('restart');
+      await controlDaemon('restart');
       return undefined;
     },
   };

@@ -22,23 +22,25 @@ function failingSystemd(journal: readonly string[], check = 'exit 0'): string {
   return calls;
 }
 
-test("a start clears the start limit, and reports each of the daemon's errors once", () => {
+test("a start clears the start limit, and reports each of the daemon's errors once", async () => {
   const attempt = [
     JSON.stringify({ level: 'info', msg: 'starting' }),
     JSON.stringify({ level: 'error', msg: 'link "0" is down' }),
     'systoled: quorum must be object',
   ];
   const calls = failingSystemd([...attempt, ...attempt]);
-  expect(() => controlDaemon('start')).toThrow(/failed to start:\n {2}link "0" is down\n {2}quorum must be object\n\S/);
+  await expect(controlDaemon('start')).rejects.toThrow(
+    /failed to start:\n {2}link "0" is down\n {2}quorum must be object\n\S/,
+  );
   expect(readFileSync(calls, 'utf8')).toBe('reset-failed\nstart\n');
 });
 
-test("systemd's error is reported if the daemon printed none", () => {
+test("systemd's error is reported if the daemon printed none", async () => {
   failingSystemd([]);
-  expect(() => controlDaemon('restart')).toThrow('systemctl restart systoled: Job failed');
+  await expect(controlDaemon('restart')).rejects.toThrow('systemctl restart systoled: Job failed');
 });
 
-test('without a journal, the configuration file is checked', () => {
+test('without a journal, the configuration file is checked', async () => {
   failingSystemd([], "echo 'systoled: timing must be object' >&2; exit 1");
-  expect(() => controlDaemon('start')).toThrow(/failed to start:\n {2}timing must be object/);
+  await expect(controlDaemon('start')).rejects.toThrow(/failed to start:\n {2}timing must be object/);
 });
