@@ -1,6 +1,7 @@
 /** A command fails if its request was not fulfilled, and leaves the services running where it can. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
 import { needs, skipIf } from '../support/needs.ts';
 import { tooSlow } from '../support/tier.ts';
@@ -86,5 +87,22 @@ describe('a command fails', { ...skipIf(tooSlow, notHere), timeout: 400_000 }, (
       );
       expect(await redis('GET', 'unsaved')).toBe('1');
     }
+
+    const refusals = async () =>
+      (JSON.parse(await lab.systole('n1', '--json', 'status')) as StatusReport).failures
+        .filter(({ operation }) => operation === 'stop')
+        .reduce((sum, { count }) => sum + count, 0);
+    const earlier = await refusals();
+    // No command follows this request, and the configuration keeps asking for the stop.
+    await lab.systole('n1', 'resource', 'stop', 'store');
+    await expect.poll(refusals, { timeout: 120_000, interval: 1000 }).toBeGreaterThan(earlier);
+    await cluster.runsOn('address');
+    expect(await redis('GET', 'unsaved')).toBe('1');
+
+    for (const node of options.nodes) await lab.machine(node).run('rmdir', '/var/lib/redis/dump.rdb');
+    await lab.systole('n1', '--wait', 'resource', 'cleanup', 'store');
+    await lab.systole('n1', '--wait', 'resource', 'start', 'store');
+    await cluster.runsOn('address');
+    expect(await redis('GET', 'unsaved')).toBe('1');
   });
 });

@@ -56,6 +56,7 @@ import { isConflictFree } from './status/conflicting-starts.ts';
 import { fencingWithheld } from './status/fencing-failures.ts';
 import { takenOverService } from './status/leases.ts';
 import { attributeKey, isOutlived, nodeState } from './status/node-state.ts';
+import { withoutObsoleteRefusals } from './status/refused-stops.ts';
 import type { Arrival } from './status/open-migrations.ts';
 import { withNewRemoteNodes } from './status/remote-nodes.ts';
 import { noteOf, secondCopies } from './status/second-copies.ts';
@@ -184,7 +185,7 @@ export class MessageApplier {
     }
     if (message.type === 'result' && message.view === position.view)
       this.#deps.grace.operationEnding({ node: from, resource: message.resource });
-    const applied = applyMessage(before, from, message, position);
+    const applied = applyMessage(before, from, message, position, this.#deps.agreement.commonFeatureSet);
     const after = applied.ok ? applied.value.cib : before;
     this.#replace(after);
     if (message.type === 'attributes') {
@@ -236,6 +237,7 @@ export class MessageApplier {
       const withMembers = withNewNodes(this.#cib, before);
       this.#replace(withNewRemoteNodes(withMembers, before));
     }
+    if (accepted.ok) this.#replace(withoutObsoleteRefusals(before, this.#cib));
     if (
       accepted.ok &&
       !(isRenewal && isTicketRenewal(before, accepted.value, Math.floor(this.#deps.options.wallClock() / 1000)))

@@ -18,4 +18,6 @@ export const healingNotes = {
   retries: 'retries',
   /** When the resource last failed, if its failures have been forgotten but it must not fail back. */
   moved: 'moved',
+  /** The fail count of the stop counts refusals by a working program. 1 while the latest one applies, and then 0. */
+  refused: 'refused',
 } as const;

@@ -18,3 +18,6 @@ export const sharesConnections = 16;
 
 /** The CIB can store several procedures (`status.concurrent`). */
 export const storesConcurrentProcedures = 16;
+
+/** A stop that a working program refuses is not a fatal failure. */
+export const survivesRefusedStops = 16;

@@ -5,6 +5,7 @@
  */
 import { afterStatusChange, applyChange, type Cib, type Conflict, isRemoteAgent } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
+import { featureSet, survivesRefusedStops } from '../contract/feature-set.ts';
 import type { Attributes, Cleaned, ControllerMessage, Perform, Position, Relayed } from '../contract/messages.ts';
 import { clusterStopTime, withAllShuttingDown } from '../status/cluster-stop.ts';
 import { withFencingFailure, withJoinedFailures } from '../status/fencing-failures.ts';
@@ -45,6 +46,7 @@ import {
   withoutHolder,
   withTerm,
 } from '../status/remote-nodes.ts';
+import { isRefusedWhileWorking, withoutObsoleteRefusals, withRefusal } from '../status/refused-stops.ts';
 import { withCurrentMachines } from '../status/removed-nodes.ts';
 import {
   failureAttributes,
@@ -85,8 +87,9 @@ export function applyMessage(
   from: string,
   message: ControllerMessage,
   position: Position = { view: 0, sequence: 0 },
+  commonFeatureSet: number = featureSet,
 ): Outcome {
-  const result = effectOf(cib, from, message, position);
+  const result = effectOf(cib, from, message, position, commonFeatureSet);
   if (!result.ok) return result;
   const { cib: after, arrivals } = withOpenMigrations(cib, result.value.cib);
   const locked = withShutdownLocks(cib, after, message);
@@ -94,7 +97,13 @@ export function applyMessage(
   return ok({ cib: after === cib ? counted(cib, locked) : locked, arrivals, forgotten });
 }
 
-function effectOf(cib: Cib, from: string, message: ControllerMessage, position: Position): Outcome {
+function effectOf(
+  cib: Cib,
+  from: string,
+  message: ControllerMessage,
+  position: Position,
+  commonFeatureSet: number,
+): Outcome {
   switch (message.type) {
     case 'change': {
       if (message.ifEpoch !== undefined && message.ifEpoch !== cib.version.epoch) {
@@ -118,15 +127,17 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, position: 
     }
     case 'result': {
       const result = { node: from, ...message };
-      const entered = withResult(cib, result);
-      const after = withFencingFailure(entered, result);
+      const after =
+        commonFeatureSet >= survivesRefusedStops && isRefusedWhileWorking(cib, result)
+          ? withRefusal(cib, result)
+          : withFencingFailure(withResult(cib, result), result);
       const heard = affectsState(message.record) ? withArrivalKnown(after, from, message.resource) : after;
       const isStarted = isStart(message.record) && message.hasSucceeded;
       const known = isStarted ? withDeparturesOver(heard, from, message.resource) : heard;
       return status(cib, isDisconnected(message) ? withoutHolder(known, from, message.resource) : known);
     }
     case 'relayed':
-      return relayed(cib, from, message, position);
+      return relayed(cib, from, message, position, commonFeatureSet);
     case 'maintained':
       return status(cib, withMaintenance(cib, message.nodes));
     case 'leaseExpired':
@@ -139,7 +150,9 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, position: 
       return status(cib, message.resource === undefined ? cib : withoutPending(cib, from, message.resource));
     case 'attributes': {
       const stopAt = clusterStopTime(message);
-      return status(cib, stopAt === undefined ? withTheirAttributes(cib, message) : withAllShuttingDown(cib, stopAt));
+      const after = stopAt === undefined ? withTheirAttributes(cib, message) : withAllShuttingDown(cib, stopAt);
+      const mayStop = stopAt !== undefined || 'standby' in message.values || 'shutdown' in message.values;
+      return status(cib, mayStop ? withoutObsoleteRefusals(cib, after) : after);
     }
     case 'cleaned':
       return cleaned(cib, message);
@@ -228,13 +241,13 @@ export function unappliedMessages(cib: Cib, from: string, message: Relayed): rea
   return [...missed.filter((one) => one.number > heard).map((one) => one.message), ...(isNew ? [inner] : [])];
 }
 
-function relayed(cib: Cib, from: string, message: Relayed, position: Position): Outcome {
+function relayed(cib: Cib, from: string, message: Relayed, position: Position, commonFeatureSet: number): Outcome {
   const { node, number } = message;
   const forgotten: Forgettable[] = [];
   let after = cib;
   for (const one of unappliedMessages(cib, from, message)) {
     const inner = one.type === 'join' ? withKeptAttributes(after, node, one) : one;
-    const result = effectOf(after, node, inner, position);
+    const result = effectOf(after, node, inner, position, commonFeatureSet);
     if (!result.ok) return result;
     const before = nodeState(after, node);
     after = one.type === 'join' ? withObeyed(result.value.cib, message, before) : result.value.cib;

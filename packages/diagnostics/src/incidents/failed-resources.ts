@@ -285,6 +285,8 @@ function nextStep(
   const hasCause = failures.some(({ cause }) => cause !== undefined);
   const log = logCommand(name, rows[0] ?? {});
   if (state === 'down' && isUnmanaged(rows)) return `Start it manually, or run: ${sh`systole resource manage ${name}`}`;
+  if (!isBlocked && state === 'up' && failures.some(({ result }) => isRefusedStop(result?.exitReason)))
+    return `Fix this on ${where}. To repeat the stop, if the configuration still requires it, run: ${command}`;
   if (
     !isBlocked &&
     state !== 'unwanted' &&

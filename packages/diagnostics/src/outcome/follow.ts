@@ -124,12 +124,10 @@ async function rollBack(cluster: ClusterPort, { before, after }: PlannedChange, 
 
 /**
  * A resource that has failed even where it used to work was broken by the change, so its failures must not delay its return. Failures
- * on other nodes only are faults of those nodes, and stay. So does a failed stop, after which the state of the resource is
- * unknown. A program that has refused its stop is intact.
+ * on other nodes only are faults of those nodes, and stay. So does a failed stop.
  */
 function brokenByChange({ status }: Snapshot, { failures }: Verdict): readonly string[] {
   return [...Map.groupBy(failures, ({ resource }) => resourceIdOf(resource))].flatMap(([id, own]) => {
-    if (own.some(isRefusal)) return id;
     const homes = rowsNamed(status.resources, id).flatMap(({ nodes }) => nodes);
     return own.some(({ node }) => homes.includes(node)) && own.every(({ operation }) => operation !== 'stop') ? id : [];
   });

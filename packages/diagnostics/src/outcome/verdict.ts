@@ -82,7 +82,7 @@ export function verdictOf({ wanted, change, isForced }: Request, now: Snapshot):
     return {
       headline: 'the change could not be completed',
       unmet: refusals.map((one) => describeFailure(one, names)),
-      lost: stillDown(now.status, served.filter(isOwn)),
+      lost: served.filter(isOwn),
       awaitsPrimary: false,
       failures,
       warnings: [],

@@ -197,6 +197,13 @@ describe('failed resources', () => {
     expect(advice('refused to stop: the disk is full')).toMatch(/^Fix this on n1, then run: systole resource cleanup/u);
   });
 
+  test('a server that serves again after its refusal is stopped by a cleanup', () => {
+    const failures = [failure('db', 'n1', { operation: 'stop', ...error('refused to stop: the disk is full') })];
+    expect(incidents({ resources: [resource('db')], failures })[0]?.next).toMatch(
+      /^Fix this on n1. To repeat the stop/u,
+    );
+  });
+
   test('services that depend on a failed one belong to its incident, and unrelated ones do not', () => {
     const found = incidents(
       { resources: [stopped('db'), stopped('app'), stopped('mail')], failures: [failure('db', 'n1')] },

@@ -60,16 +60,13 @@ test.for(
   });
 });
 
-test.for([
-  ['refused to stop: the disk is full', ['clean up db']],
-  ['timed out', []],
-] as const)('a failed stop is cleared only if the program has refused it: %s', async ([exitReason, calls]) => {
+test.for(['refused to stop: the disk is full', 'timed out'])('a failed stop is not cleared: %s', async (exitReason) => {
   const result = { exitCode: 1, status: 0, exitReason };
   const failures = [{ resource: 'db', node: 'n1', operation: 'stop', intervalMs: 0, count: 1, last: 1, result }];
   const change = { before: { cib, status: serving }, after: { ...cib }, forecast };
   expect(await followed({ change, isForced: false }, state('Unpromoted', false, { failures }), serving)).toMatchObject({
     isFulfilled: false,
-    calls,
+    calls: [],
   });
 });
 

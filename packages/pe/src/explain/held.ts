@@ -8,6 +8,10 @@ import type { Decision } from '../schedule.ts';
 export function heldBecause(decision: Decision, instance: PrimitiveInstance): readonly string[] {
   const { options, hasQuorum } = decision.clusterState;
   const found = [...whyUnmanaged(decision.clusterState, instance)];
+  if (instance.cannotStop)
+    found.push(
+      `${instance.id} keeps running, because its service has refused to stop. Fix the cause, then clean up the resource`,
+    );
   if (decision.placement.frozen.has(instance))
     found.push(`${instance.id} is blocked, because its ticket was revoked and loss-policy is freeze`);
   if (lacksFencing(options) && instance.recoveryClass !== 'stateless')

@@ -17,7 +17,7 @@ interface Inputs extends Ledger {
 export function forgottenFailures(inputs: Inputs, roots: readonly Instance[]): readonly Cleanup[] {
   const owners = new Map<FailureBackoff, PrimitiveInstance>();
   for (const root of roots) {
-    for (const instance of primitivesOf(root).filter(({ isManaged }) => isManaged)) {
+    for (const instance of primitivesOf(root).filter(({ isManaged, cannotStop }) => isManaged && !cannotStop)) {
       for (const backoff of instance.backoffs.values())
         if (!owners.has(backoff) && mayForget(inputs, root, backoff) && isSettled(inputs, instance))
           owners.set(backoff, instance);

@@ -133,9 +133,13 @@ export interface Node {
 export type InstanceRole = 'Unknown' | 'Stopped' | 'Started' | 'Unpromoted' | 'Promoted';
 export type ActiveRole = 'Started' | 'Unpromoted' | 'Promoted';
 
-/** What a failure requires. `reconnect` is for connections, and `restart-container` for whatever has a launcher. */
+/**
+ * What a failure requires. `reconnect` is for connections, `restart-container` for whatever has a launcher, and `resume` for a stop that a
+ * working program has refused.
+ */
 export type Response =
   | 'ignore'
+  | 'resume'
   | 'demote'
   | 'restart'
   | 'reconnect'
@@ -288,6 +292,8 @@ export interface PrimitiveInstance extends CommonInstance {
   readonly histories: readonly History[];
   /** Where the state is known, so that no probe is needed. The instances of an anonymous clone share this knowledge. */
   readonly probedNodes: ReadonlySet<Node>;
+  /** It has refused to stop, or a later member of its group has. It stays on its node, and may still change its role. */
+  readonly cannotStop: boolean;
   /** The highest role that failures allow, as with `on-fail=stop`. */
   readonly roleLimit: { readonly role: 'Stopped' | 'Unpromoted'; readonly reason: string } | undefined;
   /** `migrate_to` has succeeded and `migrate_from` has not finished. Both nodes have a copy. */

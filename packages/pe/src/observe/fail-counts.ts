@@ -1,5 +1,5 @@
 /** Reads fail counts from a node's attributes. */
-import { addScores, parseScore, resourceIdOf } from '@systole/cib';
+import { addScores, healingNotes, INFINITY, parseScore, resourceIdOf } from '@systole/cib';
 import { wholeNumber } from '../configuration/values.ts';
 import { type Draft, type FailCount, type Node, none, type PrimitiveInstance } from './cluster-state.ts';
 
@@ -21,8 +21,20 @@ export function readFailCounts(attributes: ReadonlyMap<string, string>): Node['f
 
 const namesById = new WeakMap<Node, ReadonlyMap<string, readonly string[]>>();
 
-/** The instances of an anonymous clone share their counts, whatever number they were recorded under. */
+const isRefusalNote = ({ operation }: FailCount): boolean => operation === healingNotes.refused;
+
+export const hasStandingRefusal = ({ failures }: Node, name: string): boolean =>
+  failures.get(name)?.some((one) => isRefusalNote(one) && one.lastFailure > 0) === true;
+
+/** The stops that a working program has refused are left out, because they do not count against the node. */
 export function failCountsOf(node: Node, name: string, isUnique: boolean): readonly FailCount[] {
+  const counts = recordedCounts(node, name, isUnique);
+  if (!counts.some(isRefusalNote)) return counts;
+  return counts.filter((one) => !isRefusalNote(one) && (one.operation !== 'stop' || one.count >= INFINITY));
+}
+
+/** The instances of an anonymous clone share their counts, whatever number they were recorded under. */
+function recordedCounts(node: Node, name: string, isUnique: boolean): readonly FailCount[] {
   const { failures } = node;
   if (isUnique || failures.size === 0) return failures.get(name) ?? none;
   if (!namesById.has(node)) namesById.set(node, Map.groupBy(failures.keys(), resourceIdOf));

@@ -98,7 +98,8 @@ function backoffOn(
 
 /** Any other response was chosen with `on-fail`, or means that the resource may still be running. */
 const isRetriable = ({ response, record }: RecordedFailure): boolean =>
-  (response === 'restart' || response === 'restart-container') && record.operation !== 'stop';
+  response === 'resume' ||
+  ((response === 'restart' || response === 'restart-container') && record.operation !== 'stop');
 
 /** The fail count at which a resource leaves a node. */
 export const failuresMax = ({

@@ -3,6 +3,7 @@ import { type OperationRecord, whyNotFenced } from '@systole/cib';
 import { executionStatus, exitCode as exit, isRefusedStop } from '@systole/kernel';
 import { resolveOperation } from '../configuration/operations.ts';
 import type { Ban, Failure, Node, RecordedFailure, Response } from './cluster-state.ts';
+import { failCountsOf } from './fail-counts.ts';
 import type { Observer } from './observer.ts';
 import { isProbe, isSameOperation, startCallsOf, verdictOf } from './records.ts';
 import type { ObservedResource } from './observed-resources.ts';
@@ -10,6 +11,7 @@ import type { ObservedResource } from './observed-resources.ts';
 /** From mildest to most severe. A lasting response stays in effect after recovery, until cleanup or expiry. */
 const responses: Readonly<Record<Response, { readonly severity: number; readonly isLasting: boolean }>> = {
   ignore: { severity: 0, isLasting: false },
+  resume: { severity: 0, isLasting: false },
   demote: { severity: 1, isLasting: false },
   restart: { severity: 2, isLasting: false },
   reconnect: { severity: 3, isLasting: false },
@@ -25,6 +27,18 @@ export const isLasting = (response: Response): boolean => responses[response].is
 
 export const moreSevere = <Kind extends Failure>(a: Kind | undefined, b: Kind): Kind =>
   a !== undefined && responses[a.response].severity > responses[b.response].severity ? a : b;
+
+/** A refusal by a program that had failed before has a fail count, like any other failed stop. */
+export function refusalByWorkingProgram(
+  { name, definition }: ObservedResource,
+  node: Node,
+  record: OperationRecord,
+): RecordedFailure | undefined {
+  if (record.operation !== 'stop' || !isRefusedStop(record.exitReason)) return undefined;
+  const counts = failCountsOf(node, name, definition.settings.isUnique);
+  if (counts.some(({ operation, count }) => operation === 'stop' && count > 0)) return undefined;
+  return { response: 'resume', record, reason: `${name} has refused to stop` };
+}
 
 export function judgeFailure(
   observer: Observer,
@@ -103,7 +117,7 @@ const isHopelessHere = (record: OperationRecord): boolean =>
 /** The ban that a failure causes for as long as its record exists. */
 export function banAfter(failure: RecordedFailure, node: Node): Ban | undefined {
   const { response, record } = failure;
-  if (isExcused(failure)) return undefined;
+  if (isExcused(failure) || response === 'resume') return undefined;
   if (response === 'stop') return { node: undefined, reason: 'it failed, and on-fail keeps it stopped' };
   if (verdictOf(record) === exit.configured || record.status === executionStatus.errorFatal)
     return { node: undefined, reason: 'it failed with a fatal error that a restart on any node cannot fix' };

@@ -10,7 +10,14 @@ import {
   type RecordedFailure,
 } from './cluster-state.ts';
 import { type Expiry, expiryOf } from './expiry.ts';
-import { expiredFailure, isExcused, isResolvedBy, judgeFailure, moreSevere } from './failure-policy.ts';
+import {
+  expiredFailure,
+  isExcused,
+  isResolvedBy,
+  judgeFailure,
+  moreSevere,
+  refusalByWorkingProgram,
+} from './failure-policy.ts';
 import type { Observer } from './observer.ts';
 import {
   chronological,
@@ -71,7 +78,10 @@ export function observeHistory(
     role,
     isKnown: isActiveRole(role) || events.some(({ type }) => type === 'succeeded' || type === 'failed'),
     failure: failures.length === 0 ? undefined : outstanding(observed, events),
-    failures: failures.length === 0 ? none : failures.filter(({ record }) => !expiry.hasExpired(record)),
+    failures:
+      failures.length === 0
+        ? none
+        : failures.filter(({ response, record }) => response === 'resume' || !expiry.hasExpired(record)),
     warnings: recordsOf(isWarning),
     expired: recordsOf(({ type }) => type === 'expired'),
     current,
@@ -99,6 +109,8 @@ function interpret(
   // An operator may stop an unmanaged resource at any time.
   const isStoppedByHand = !observed.definition.settings.isManaged && verdictOf(record) === exit.notRunning;
   if (hasSucceeded(record) || isStoppedByHand) return { type: 'succeeded', record };
+  const refusal = refusalByWorkingProgram(observed, node, record);
+  if (refusal !== undefined) return { type: 'failed', record, failure: refusal };
   const hasExpired = expiry.hasExpired(record);
   if (hasExpired && willBeChecked(observer, observed, node, record)) return { type: 'expired', record };
   if (hasExpired && record.intervalMs === 0)
@@ -143,6 +155,8 @@ function roleOnSuccess(role: InstanceRole, record: OperationRecord, exitCode: nu
 
 function roleOnFailure(role: InstanceRole, { record, response }: RecordedFailure): InstanceRole {
   const verdict = verdictOf(record);
+  // The stop has replaced the record of the demotion that preceded it.
+  if (response === 'resume') return 'Started';
   // Repeating a demote would fail again, so recovery continues with the stop.
   if (record.operation === 'demote') return response === 'block' ? 'Promoted' : 'Unpromoted';
   if (record.operation === 'promote' || verdict === exit.promoted || verdict === exit.failedPromoted) return 'Promoted';
@@ -152,6 +166,7 @@ function roleOnFailure(role: InstanceRole, { record, response }: RecordedFailure
 function outstanding(observed: ObservedResource, events: readonly Event[]): RecordedFailure | undefined {
   let open: RecordedFailure | undefined;
   for (const event of events) {
+    if (event.type === 'failed' && event.failure.response === 'resume') continue;
     if (event.type === 'failed' && event.failure.response !== 'ignore') open = moreSevere(open, event.failure);
     else if (event.type === 'expired' || event.type === 'pending') continue;
     else if (open !== undefined && isResolvedBy(observed, open, event.record)) open = undefined;

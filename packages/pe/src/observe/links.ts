@@ -11,6 +11,7 @@ import {
 } from './cluster-state.ts';
 import { launcherOf } from './connected-nodes.ts';
 import type { Observer } from './observer.ts';
+import { hasRefusedStop, keepInService } from './refused-stops.ts';
 
 type Index = Pick<ClusterState, 'instances' | 'primitives' | 'instanceById' | 'instancesByConfigId'>;
 
@@ -37,6 +38,7 @@ export function linkInstances(observer: Observer, roots: readonly Instance[]): I
     if (instance.isConnection) linkConnection(instance, observer.nodeByName.get(instance.id));
     linkLauncher(observer, instance, instanceById);
     if (instance.copies.length > 1) handleDuplicates(instance);
+    if (hasRefusedStop(instance)) (isLeaving(instance) ? block : keepInService)(instance);
     if (instance.isBlocked) block(instance);
   }
   for (const node of observer.nodes) Object.assign(node, { running: running[node.index] });
@@ -47,6 +49,10 @@ export function linkInstances(observer: Observer, roots: readonly Instance[]): I
     instancesByConfigId: Map.groupBy(instances, ({ configId }) => configId),
   };
 }
+
+/** No clients can be served by a resource that was deleted, or on a node that is shutting down. */
+const isLeaving = ({ isRemoved, activeNodes }: PrimitiveInstance): boolean =>
+  isRemoved || activeNodes.some(({ isShutdown }) => isShutdown);
 
 function linkConnection(connection: Draft<PrimitiveInstance>, node: Draft<Node> | undefined): void {
   if (node === undefined || node.kind === 'member') return;

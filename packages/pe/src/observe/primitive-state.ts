@@ -136,6 +136,7 @@ export function primitiveState(
     isFailed: false,
     hasIgnoredFailure: false,
     bans: none,
+    cannotStop: false,
     roleLimit: undefined,
     lastFailures: nowhere,
     withheldFencing: none,

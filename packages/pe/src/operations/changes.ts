@@ -1,5 +1,6 @@
 /** Detects that a running copy no longer matches the resource's definition. */
 import type { OperationRecord } from '@systole/cib';
+import { isRefusedStop } from '@systole/kernel';
 import { type History, isActiveRole, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
 import { isFailureRecord } from '../observe/records.ts';
 import { type Outlook, resourceParameters } from './agent-action.ts';
@@ -35,7 +36,7 @@ export const changeOf = (
     mayBeMasked: context.mayBeMasked,
   });
 
-/** The operations whose records show the parameters that a copy runs with. */
+/** The operations whose records show the parameters that a copy runs with. A refused stop has replaced one of these records. */
 const configuring: ReadonlySet<string> = new Set(['start', 'monitor', 'promote', 'demote', 'migrate_from']);
 
 export function definitionChange(
@@ -51,7 +52,8 @@ export function definitionChange(
   // The result of a demotion that is in progress will carry the digest to compare.
   if (history.observation.pending.some(({ operation }) => operation === 'demote')) return undefined;
   const records = history.observation.current.filter(
-    ({ intervalMs, operation, callId }) => intervalMs === 0 && configuring.has(operation) && callId >= 0,
+    ({ intervalMs, operation, callId, exitReason }) =>
+      intervalMs === 0 && (configuring.has(operation) || isRefusedStop(exitReason)) && callId >= 0,
   );
   // A failure record is kept after later successes, which supersede its digest.
   const changes = records

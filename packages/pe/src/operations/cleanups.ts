@@ -38,7 +38,7 @@ export function cleanups(context: CleanupContext): readonly Cleanup[] {
     };
     const isGone = isUnconfigured(instance);
     // While the cluster may not act on a resource, its failures still describe what is running.
-    const mayClear = context.manages(instance);
+    const mayClear = context.manages(instance) && !instance.cannotStop;
     if (isGone && mayClear)
       for (const node of instance.failCounts.keys())
         if (node.isOnline && node.connection?.isRemoved !== true && hasOwnFailures(instance, node))

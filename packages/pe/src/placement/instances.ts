@@ -122,7 +122,7 @@ class Seating {
     const { board } = this.#context;
     const { instance, lead, home } = applicant;
     if (home === undefined || instance.isFailed || !board.slot(home).isAvailable) return 'moves';
-    if (board.isPinned(lead)) {
+    if (board.isPinned(lead) || lead.cannotStop) {
       this.seatAnywhere(applicant);
       return 'stays';
     }

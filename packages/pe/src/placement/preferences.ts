@@ -189,6 +189,8 @@ function stickiness(scores: ScoreSheet, instance: PrimitiveInstance, { board, up
   const { activeNodes, stickiness: score } = instance;
   const [node] = activeNodes;
   if (node === undefined || uprooted?.has(instance) === true) return scores;
+  if (instance.cannotStop)
+    return scores.plusOn(node, { type: 'status', reason: 'it cannot be stopped there' }, INFINITY);
   if (!instance.isManaged || board.isFrozen(instance)) {
     // A copy that is merely frozen, or blocked as a duplicate, has no claim to its node that others should respect.
     const { copies, definition } = instance;

@@ -14,7 +14,9 @@ import { considerDependents } from './dependents.ts';
 import { affectsNodes, isMandatory, type Link } from './links.ts';
 import { besidePartners, followPrimaries } from './primaries.ts';
 import { descending } from './ranking.ts';
+import { inherited } from './scope.ts';
 import type { ScoreSheet, Source } from './score-sheet.ts';
+import { forbidsRunning } from './ticket-loss.ts';
 
 export function placePrimitive(context: Context, instance: PrimitiveInstance, own = context.ownScores(instance)): void {
   const fit = assess(context, instance, own);
@@ -79,12 +81,16 @@ function isHeldWithoutQuorum({ hasQuorum, options }: ClusterState, instance: Pri
   return keepsRunning && instance.activeNodes.some(({ isOnline }) => isOnline);
 }
 
+/** Without its ticket, an instance that cannot stop gets no place, so that nothing starts on top of it. */
+const staysInService = ({ constraints }: Pick<Context, 'constraints'>, instance: PrimitiveInstance): boolean =>
+  instance.cannotStop && !inherited(constraints.ticketsOf, instance).some(forbidsRunning);
+
 /** The available node with the highest score that is not negative. */
 export function chooseNode(context: Context, instance: PrimitiveInstance, { scores, roomiest }: Fit): Node | undefined {
   const { board } = context;
 
   const current = currentNode(instance);
-  if (board.isPinned(instance)) return current;
+  if (board.isPinned(instance) || staysInService(context, instance)) return current;
   const top = board.available.reduce((best, node) => Math.max(best, scores.on(node)), 0);
   const tied = board.available.filter((node) => scores.on(node) === top);
   if (tied.length <= 1) return tied[0];

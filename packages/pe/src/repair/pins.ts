@@ -22,7 +22,10 @@ export interface Pin {
 export function pinsIn(plan: Outcomes): readonly Pin[] {
   const { primitives } = plan.state;
   const unmanaged = primitives.filter(
-    (one) => !one.isManaged && !one.isRemoved && [...one.activeNodes, ...stoppedManuallyOn(one)].some(isUp),
+    (one) =>
+      (!one.isManaged || one.cannotStop) &&
+      !one.isRemoved &&
+      [...one.activeNodes, ...stoppedManuallyOn(one)].some(isUp),
   );
   if (unmanaged.length === 0 || !primitives.some(plan.manages)) return [];
   const needed = new Map<string, { readonly goal: Goal; readonly by: PrimitiveInstance }>();
@@ -38,7 +41,7 @@ export function pinsIn(plan: Outcomes): readonly Pin[] {
   return [...needed.values()]
     .filter(({ goal }) => mayStay(plan, goal))
     .flatMap(({ goal, by }) => {
-      const reason = `${by.configId} depends on it and is ${by.isMaintenance ? 'in maintenance' : 'unmanaged'}`;
+      const reason = `${by.configId} depends on it and is ${by.isMaintenance ? 'in maintenance' : by.isManaged ? 'unable to stop' : 'unmanaged'}`;
       const homes = homesOf(goal);
       // A rival that came to its node would evict it.
       const elsewhere = hostsIn(plan).filter((node) => !homes.includes(node));

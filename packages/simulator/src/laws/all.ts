@@ -56,6 +56,7 @@ import { oneOperationPerResource } from './resources/s45-one-operation.ts';
 import { dampensAttributes, recoversDespiteAttributes } from './resources/s60-attributes.ts';
 import { addressFollowsService } from './resources/s73-hot-standby.ts';
 import { clientsAreTickled } from './resources/s120-connections.ts';
+import { refusedStopsKeepServing } from './resources/s125-refused-stops.ts';
 import { clientsAreServed } from './resources/s75-clients.ts';
 import { restartsRoll } from './resources/s85-rolling-restarts.ts';
 import { volumeLaws } from './resources/s88-volumes.ts';
@@ -100,6 +101,7 @@ const lawsFor = (settings: ClusterSettings, engine: Engine): readonly Law[] => [
   ...outageBudgets(settings),
   ...needsAreMet(settings),
   ...staysWithItsData(settings),
+  refusedStopsKeepServing(settings),
   quorumSurvivesChanges(),
   joinKeepsQuorum(),
   oldMachinesStayOut(),

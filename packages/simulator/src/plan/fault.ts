@@ -7,8 +7,9 @@ export interface AgentFault {
   /**
    * `lies`: a monitor reports a healthy service as failed. `unkillable`: the agent hangs in uninterruptible sleep until
    * the fault ends. `misconfigured`: a stop exits with "not configured". `dies`: the service exits before each monitor.
+   * `refuses`: a stop leaves the service running, because it cannot save its data.
    */
-  readonly kind: 'fails' | 'hangs' | 'slow' | 'lies' | 'unkillable' | 'long' | 'misconfigured' | 'dies';
+  readonly kind: 'fails' | 'hangs' | 'slow' | 'lies' | 'unkillable' | 'long' | 'misconfigured' | 'dies' | 'refuses';
   /** How long a `long` operation takes. */
   readonly ms?: number;
   readonly resource: string;

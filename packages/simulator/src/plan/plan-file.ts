@@ -185,7 +185,7 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
   agent: Type.Object({
     fault: Type.Object(
       {
-        kind: oneOf('fails', 'hangs', 'slow', 'lies', 'unkillable', 'misconfigured', 'long', 'dies'),
+        kind: oneOf('fails', 'hangs', 'slow', 'lies', 'unkillable', 'misconfigured', 'long', 'dies', 'refuses'),
         ms: Type.Optional(ms),
         resource: id,
         operation: Type.Optional(id),

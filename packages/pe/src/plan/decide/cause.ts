@@ -19,6 +19,7 @@ const texts = {
   unmanaged: 'it is not managed',
   frozen: 'its ticket was revoked, and loss-policy is freeze',
   blocked: 'it is blocked',
+  refusedStop: 'the service has refused to stop',
 } as const;
 
 export type Cause =

@@ -51,6 +51,7 @@ export function intentOf(survey: Survey, instance: PrimitiveInstance): Intent {
   if (isAddedOrRemoved && survey.turns.waiting.has(instance)) return unchanged;
   if (target === undefined) return { ...unchanged, need: { verb: 'stop', cause: whyUnplaced(instance) } };
   if (instance.copies.length === 0) return { ...unchanged, need: { verb: 'start', cause: { type: 'placement' } } };
+  if (instance.cannotStop) return { ...unchanged, need: roleChange(unchanged) };
   return { ...unchanged, ...changeOfActive(survey, unchanged, target) };
 }
 

@@ -26,6 +26,7 @@ export function findObstacles(survey: Survey, intents: Iterable<Intent>): readon
     add('start', whyNotActive(survey, intent), true);
     add('start', whyNoStart(survey, intent), false);
     add('stop', whyNoStop(survey, instance), whyStuck(survey, instance) !== undefined);
+    if (instance.cannotStop) add('stop', { type: 'refusedStop' }, false);
     if (!instance.isPromotable) continue;
     add('demote', whyNoStop(survey, instance), false);
     if (!wantsPromotion) add('promote', { type: 'unpromoted' }, true);

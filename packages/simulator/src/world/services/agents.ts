@@ -149,6 +149,11 @@ export class Agents {
       }
       case 'stop': {
         const before = here();
+        if (fault?.kind === 'refuses' && before !== undefined)
+          return {
+            end: () => result(exitCode.generic, 'ocf-exit-reason:refused to stop: injected failure'),
+            interrupt: nothing,
+          };
         if (before !== undefined && before.state !== 'stopping') set('stopping', 'stop begins');
         return {
           end: () => {
