@@ -43,7 +43,7 @@ const loadTimeoutMs = 600_000;
 export const systole: Manager = {
   name: 'Systole',
   addressAgent: 'ocf:systole:vip',
-  processes: /systoled|answers-process/u,
+  processes: /systoled|systole-agents|answers-process/u,
   tools: join(root, 'packages', 'ra', 'helpers'),
   start: async (lab) => {
     await Promise.all(lab.nodes.map((node) => lab.startDaemon(node)));

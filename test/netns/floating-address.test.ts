@@ -99,3 +99,22 @@ describe('a floating address that allows duplicates', skipIf(notHere), () => {
     await heldBy('n2');
   });
 });
+
+test('a stop does not need the resident process, and a start replaces one that has died', skipIf(notHere), async () => {
+  await using cluster = await openCluster(
+    `primitive address ocf:systole:vip params ip=10.77.0.100 op monitor interval=1h
+     property fencing-enabled=false`,
+    { nodes: ['n1'] },
+  );
+  const { lab } = cluster;
+  const machine = lab.machine('n1');
+  await lab.settled(['n1']);
+  const resident = (await machine.run('pgrep', '-x', 'systole-agents')).trim();
+  await machine.run('kill', '-STOP', resident);
+  await lab.systole('n1', '--wait', 'resource', 'stop', 'address');
+  expect(await machine.run('ip', 'address')).not.toContain('10.77.0.100');
+  expect(lab.log.filter(({ event }) => event === 'resident.lost')).toEqual([]);
+  await machine.run('kill', '-KILL', resident);
+  await lab.systole('n1', '--wait', 'resource', 'start', 'address');
+  expect(await machine.run('ip', 'address')).toContain('10.77.0.100');
+});

@@ -106,6 +106,25 @@ describe('an address', skipIf(network.unmet), () => {
     expect(readFileSync(join(programs, 'ip.calls'), 'utf8')).toBe('called\n');
   });
 
+  test.for(['stop', 'kill'])('is removed by %s without Node.js and without state files', (action) => {
+    for (const address of ['10.77.7.1/24', '10.77.7.100/24', 'fd77::101/64'])
+      run(here, 'ip', 'address', 'add', address, 'dev', 'eth0');
+    run(here, 'ip', 'route', 'add', 'default', 'via', '10.77.7.2');
+    const parameters = { ip: vip.ip, additional_ips: 'FD77::101/64', routes: 'default via 10.77.7.2' };
+    vi.stubEnv('SYSTOLE_NODE', '/bin/false');
+    const result = act('vip', action, parameters, 'adopted');
+    vi.unstubAllEnvs();
+    expect([result, addresses()]).toEqual([{ code: 0, said: '' }, ['10.77.7.1/24', 'fd77::1/64']]);
+    expect(run(here, 'ip', 'route')).not.toContain('default');
+  });
+
+  test('on an interface that is down is found by a probe, and has no link', () => {
+    run(here, 'ip', 'link', 'set', 'eth0', 'down');
+    run(here, 'ip', 'address', 'add', '10.77.7.100/24', 'dev', 'eth0', 'label', 'eth0:web');
+    expect(act('vip', 'monitor', { ip: vip.ip, CRM_meta_interval: '0' }).code).toBe(0);
+    expect(act('vip', 'monitor', { ip: vip.ip })).toEqual({ code: 1, said: 'interface eth0 has no link' });
+  });
+
   test('on lo, which belongs to a real server, is ignored', () => {
     run(here, 'ip', 'address', 'add', '10.77.7.1/24', 'dev', 'eth0');
     run(here, 'ip', 'address', 'add', '10.77.7.100/32', 'dev', 'lo');
@@ -168,7 +187,7 @@ describe('an address', skipIf(network.unmet), () => {
       writeFileSync(join(programs(), name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
     };
     beforeEach(() => {
-      program('node', 'echo there is no koffi; exit 2');
+      program('node', `case $2 in *announcer*) echo there is no koffi; exit 2 ;; esac; exec ${process.execPath} "$@"`);
       vi.stubEnv('SYSTOLE_NODE', join(programs(), 'node'));
     });
     afterEach(() => {
@@ -215,7 +234,8 @@ describe('an address', skipIf(network.unmet), () => {
       expect(act('vip', 'stop', parameters, 'x', path).code).toBe(0);
       expect(act('vip', 'monitor', parameters, 'x', path).code).toBe(7);
       run(here, 'ip', 'address', 'add', parameters.ip, 'dev', 'eth0');
-      for (const action of ['stop', 'monitor']) expect(act('vip', action, parameters, 'x', path)).toEqual(failure);
+      expect(act('vip', 'stop', parameters, 'x', path)).toEqual(failure);
+      expect(act('vip', 'monitor', parameters, 'x', path)).toEqual({ code: 0, said: '' });
       expect(act('vip', 'stop', parameters).code).toBe(0);
     }
   });

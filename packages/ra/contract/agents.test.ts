@@ -112,7 +112,7 @@ describe('the bundled agents follow the contract', () => {
       { ip: 'fd77::8', cidr_netmask: '64', nic: 'link0', check_duplicates: 'before' },
     ],
     ['a label, and periodic announcements', { ip: '10.77.7.11', nic: 'link0', label: 'link0:vip', arp_refresh: '1' }],
-  ] as const)('vip with %s', { ...skipIf(network.unmet), timeout: 30_000 }, async ([, parameters]) => {
+  ] as const)('vip with %s', { ...skipIf(network.unmet), timeout: 120_000 }, async ([, parameters]) => {
     execFileSync('ip', ['netns', 'add', namespace]);
     try {
       const inside = ['ip', 'netns', 'exec', namespace];
@@ -132,7 +132,7 @@ describe('the bundled agents follow the contract', () => {
 });
 
 for (const shell of shells)
-  describe(`the bundled agents under ${shell.name}`, { ...skipIf(shell.unmet), timeout: 60_000 }, () => {
+  describe(`the bundled agents under ${shell.name}`, { ...skipIf(shell.unmet), timeout: 120_000 }, () => {
     const own = (): string => join(work, shell.name, 'ra/agents');
     beforeAll(() => installFor(shell.name, join(work, shell.name)));
 

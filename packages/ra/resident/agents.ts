@@ -6,6 +6,7 @@ const modules: Readonly<Record<ResidentName, () => Promise<{ readonly agent: Res
   'health-check': () => import('../agents/check/resource-check.ts'),
   'init-script': () => import('../drivers/systemd/init-script.ts'),
   'systemd-unit': () => import('../drivers/systemd/agent.ts'),
+  vip: () => import('../agents/vip/agent.ts'),
 };
 
 const loaded = new Map<ResidentName, Promise<{ readonly agent: ResidentAgent }>>();

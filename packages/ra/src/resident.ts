@@ -59,6 +59,11 @@ export const residentPrograms = {
   'health-check': { program: 'drivers/health-check' },
   'init-script': { program: 'drivers/init-script' },
   'systemd-unit': { program: 'drivers/systemd-unit' },
+  // A stop must not wait for the resident process.
+  vip: {
+    program: 'agents/vip/vip',
+    actions: ['start', 'monitor', 'status', 'validate-all', 'reload-agent', 'migrate_to', 'migrate_from'],
+  },
 } as const satisfies Readonly<Record<string, ResidentProgram>>;
 
 export type ResidentName = keyof typeof residentPrograms;

@@ -72,6 +72,8 @@ for (const [index, machine] of [first, second].entries()) {
   );
 }
 
+/** The built agent starts much faster than its sources, which matters in a guest. */
+const agent = join(root, 'dist/packages/ra/agents/vip/vip');
 const addresses = { bond0: '10.0.1.100', 'bond0.2': '10.0.2.100', br0: '10.0.3.100' };
 
 /** `nic` is omitted, so that the agent has to find the interface. */
@@ -83,8 +85,7 @@ async function act(machine: Machine, ip: string, action: string): Promise<number
     OCF_RESKEY_cidr_netmask: '24',
     OCF_RESKEY_CRM_meta_interval: '10000',
   };
-  return (await machine.tryRun([join(root, 'packages/ra/agents/vip/vip'), action], { environment, timeoutMs: 60_000 }))
-    .code;
+  return (await machine.tryRun([agent, action], { environment, timeoutMs: 60_000 })).code;
 }
 
 const reaches = (ip: string): Promise<unknown> =>

@@ -49,7 +49,6 @@ import { Policy } from './policy/policy.ts';
 import type { InputNotStored, PolicySetup } from './policy/policy-protocol.ts';
 import { needsWarmUp } from './policy/warm-up.ts';
 import type { KernelLocks } from './locks/kernel-locks.ts';
-import type { AddressMonitors } from './resources/address-monitors.ts';
 import { AgentHost, type AgentHostParts, type AgentEvent, changesResource } from './resources/agent-host.ts';
 
 /** Delay between the last configuration change and warming up the policy engine, so that startup work comes first. */
@@ -93,7 +92,6 @@ interface DaemonParts extends AgentHostParts {
   readonly clientProber: { readonly do: (effect: ProbeEffect) => void };
   readonly connections: { readonly do: (effect: ConnectionEffect) => void };
   /** Absent if the kernel does not report changes of addresses. */
-  readonly addressMonitors: AddressMonitors | undefined;
   /** Absent without packet sockets. The node is then given no addresses to guard. */
   readonly addressProber?: { readonly do: (effect: AddressEffect) => void } | undefined;
 }
@@ -152,10 +150,7 @@ export class Daemon {
       setup: parts.policy,
     });
     const onAgentEvent = (event: AgentEvent): void => {
-      if (event.type === 'processEnded') {
-        this.#alerts.delete(event.id);
-        parts.addressMonitors?.ended(event);
-      }
+      if (event.type === 'processEnded') this.#alerts.delete(event.id);
       this.give(event);
     };
     this.#agents = new AgentHost(parts, onAgentEvent, this.counters);
@@ -331,13 +326,10 @@ export class Daemon {
       case 'saveFencing':
         void this.#saveFencing(effect);
         break;
-      case 'startProcess': {
+      case 'startProcess':
         if (effect.owner === 'alerts') this.#alerts.add(effect.id);
-        const known = effect.owner === 'lrm' ? this.#parts.addressMonitors?.knownResult(effect) : undefined;
-        if (known === undefined) this.#agents.start(effect, mayOutliveUs(effect));
-        else this.give(known);
+        this.#agents.start(effect, mayOutliveUs(effect));
         break;
-      }
       case 'killProcess':
       case 'watchResource':
       case 'saveResource':

@@ -8,7 +8,6 @@ import { defined, localTimeZone, SystoleError } from '@systole/kernel';
 import { kernelEvents } from '@systole/linux/native/kernel-events';
 import { nativeLaunch } from '@systole/linux/native/launch';
 import { netlinkDumps } from '@systole/linux/native/netlink-dump';
-import { networkEvents } from '@systole/linux/native/network-events';
 import { rawTcpSockets } from '@systole/linux/native/raw-tcp';
 import { resetChildPriority } from '@systole/linux/native/realtime';
 import { bootToken } from '@systole/linux/processes/boot-token';
@@ -52,7 +51,6 @@ import { ClientProber } from '../host/readiness/client-prober.ts';
 import { LocalStandbyChecks } from '../host/readiness/local-standby-checks.ts';
 import { ServiceReloader } from '../host/readiness/service-reloader.ts';
 import { RemoteDialer } from '../host/remote/remote-dialer.ts';
-import { AddressMonitors } from '../host/resources/address-monitors.ts';
 import { resetSelf, SelfFencing } from '../host/self-fencing/self-fencing.ts';
 import { loadWatchdogModule } from '../host/self-fencing/watchdog-module.ts';
 import { AvailabilityFile } from '../host/storage/availability-file.ts';
@@ -267,9 +265,7 @@ export async function startNode(
   const tasks = new TaskRunner({ ...configuration, packages });
   const answers = new Answers(places);
   const addressProber = announcer.openProber((input) => later.daemon?.give(input));
-  const hasNetworkChanged = (await networkEvents()).calls?.drain;
   const daemon = new Daemon({
-    addressMonitors: hasNetworkChanged && new AddressMonitors({ hasNetworkChanged, wall: () => systemClock.wall() }),
     clientProber,
     addressProber,
     connections: new ConnectionWatcher({

@@ -58,3 +58,18 @@ function takeReplies(batch: Buffer, take: (reply: Buffer) => void): boolean {
   }
   return false;
 }
+
+/** Finds a netlink attribute by its type, and by those of the attributes that enclose it. */
+export function attribute(
+  attributes: Buffer | undefined,
+  type: number,
+  ...inner: readonly number[]
+): Buffer | undefined {
+  for (let at = 0; attributes !== undefined && at < attributes.length; at += (attributes.readUint16LE(at) + 3) & ~3) {
+    if ((attributes.readUint16LE(at + 2) & 0x3fff) !== type) continue;
+    const value = attributes.subarray(at + 4, at + attributes.readUint16LE(at));
+    const [next, ...rest] = inner;
+    return next === undefined ? value : attribute(value, next, ...rest);
+  }
+  return undefined;
+}

@@ -13,15 +13,15 @@ test.for([
   '192.0.2.x',
   '2001:db8::1::2',
   'www',
-])('%s is not an IP address', (ip) =>
-  expect(newMachine({ ip }).act('validate-all')).toEqual({
+])('%s is not an IP address', async (ip) =>
+  expect(await newMachine({ ip }).act('validate-all')).toEqual({
     status: 6,
     reason: `parameter ip: "${ip}" is not an IP address`,
   }),
 );
 
-test.for(['192.0.2.255', '10.0.0.1', '249.199.25.6', '2001:db8::1'])('%s is an address', (ip) =>
-  expect(newMachine({ ip }).act('validate-all')).toEqual(success),
+test.for(['192.0.2.255', '10.0.0.1', '249.199.25.6', '2001:db8::1'])('%s is an address', async (ip) =>
+  expect(await newMachine({ ip }).act('validate-all')).toEqual(success),
 );
 
 test.for([
@@ -39,25 +39,25 @@ test.for([
   ['additional_ips', '2001:db8::7@eth0:web'],
   ['routes', '-batch file'],
   ['rules', 'from $all'],
-] as const)('%s="%s" is rejected by every action except stop', ([name, value]) => {
+] as const)('%s="%s" is rejected by every action except stop', async ([name, value]) => {
   const machine = newMachine({ [name]: value });
   for (const action of ['validate-all', 'start', 'monitor', 'reload-agent']) {
-    const { status, reason } = machine.act(action);
+    const { status, reason } = await machine.act(action);
     expect(status).toBe(6);
     expect(reason).toContain(name);
   }
   expect(machine.kernel()).toEqual([]);
-  expect(machine.act('stop').status).toBe(0);
+  expect((await machine.act('stop')).status).toBe(0);
 });
 
-test('the host is checked only by a start or a deep validation', () => {
+test('the host is checked only by a start or a deep validation', async () => {
   const machine = newMachine({ nic: 'eth9' });
   const missing = { status: 2, reason: 'interface eth9 does not exist on this node' };
-  expect(machine.act('validate-all')).toEqual(success);
-  expect(machine.act('validate-all', { OCF_CHECK_LEVEL: '10' })).toEqual(missing);
-  expect(machine.act('start')).toEqual(missing);
-  expect(machine.probe().status).toBe(7);
+  expect(await machine.act('validate-all')).toEqual(success);
+  expect(await machine.act('validate-all', { OCF_CHECK_LEVEL: '10' })).toEqual(missing);
+  expect(await machine.act('start')).toEqual(missing);
+  expect((await machine.probe()).status).toBe(7);
   machine.remove('bin/ip');
   machine.write('proc/net/fib_trie');
-  expect(machine.act('start', { nic: '' }).status).toBe(5);
+  expect((await machine.act('start', { nic: '' })).status).toBe(5);
 });

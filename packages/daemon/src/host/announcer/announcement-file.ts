@@ -1,11 +1,11 @@
 /**
  * An agent's request to announce its addresses:
  *
- *     BY INTERFACE ADDRESS COUNT INTERVAL REFRESH DUPLICATES PID [CAUSE]
+ *     BY INTERFACE ADDRESS COUNT INTERVAL REFRESH DUPLICATES SERIAL [CAUSE]
  *     INTERFACE ADDRESS
  *     …
  *
- * The agent's pid distinguishes one start from the next. Each further line names an additional address.
+ * SERIAL is a number that distinguishes one start from the next. Each further line names an additional address.
  */
 import { isIP } from 'node:net';
 

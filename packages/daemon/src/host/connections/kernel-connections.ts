@@ -2,7 +2,7 @@
  * Lists the TCP connections whose clients may be waiting for this machine: its sockets (sock_diag), and the connections that it
  * forwards with destination NAT, as to a container's published port (conntrack). Those of IPVS and masquerading are in neither.
  */
-import type { DumpRequest, NetlinkDump } from '@systole/linux/native/netlink-dump';
+import { attribute, type DumpRequest, type NetlinkDump } from '@systole/linux/native/netlink-dump';
 import { textOrEmpty } from '@systole/linux/system/optional-file';
 import type { Connection } from '@systole/node';
 
@@ -51,17 +51,6 @@ const trackedStates = new Set([3, 4, 5]);
 function conntrackRequest(): DumpRequest {
   const filter = [entry.status, entry.statusMask].flatMap((type) => [8, 0, type, 0, 0, 0, 0, hasDestinationNat]);
   return { protocol: 12, type: 0x101, body: Uint8Array.of(0, 0, 0, 0, ...filter) };
-}
-
-/** Finds a netlink attribute by its type, and by those of the attributes that enclose it. */
-function attribute(attributes: Buffer | undefined, type: number, ...inner: readonly number[]): Buffer | undefined {
-  for (let at = 0; attributes !== undefined && at < attributes.length; at += (attributes.readUint16LE(at) + 3) & ~3) {
-    if ((attributes.readUint16LE(at + 2) & 0x3fff) !== type) continue;
-    const value = attributes.subarray(at + 4, at + attributes.readUint16LE(at));
-    const [next, ...rest] = inner;
-    return next === undefined ? value : attribute(value, next, ...rest);
-  }
-  return undefined;
 }
 
 function translatedConnection(reply: Buffer): Connection | undefined {
