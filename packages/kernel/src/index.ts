@@ -27,6 +27,7 @@ export * from './node-name.ts';
 export * from './ordering.ts';
 export * from './ports.ts';
 export * from './printable.ts';
+export * from './process-stat.ts';
 export * from './random.ts';
 export * from './report-codes.ts';
 export * from './resource-units.ts';

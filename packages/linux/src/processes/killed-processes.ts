@@ -6,7 +6,8 @@
  * behind `su` or `timeout`, are awaited only while they are in uninterruptible sleep.
  */
 import { readdirSync } from 'node:fs';
-import { type ProcessStat, statOf } from './process-stat.ts';
+import type { ProcessStat } from '@systole/kernel';
+import { statOf } from './process-stat.ts';
 
 export interface KilledProcess {
   readonly pid: number;

@@ -13,7 +13,8 @@ import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, readSync,
 import { basename } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { textOrEmpty } from '../system/optional-file.ts';
-import { hasExited, type ProcessStat, statOf } from './process-stat.ts';
+import type { ProcessStat } from '@systole/kernel';
+import { hasExited, statOf } from './process-stat.ts';
 
 /** Number of processes scanned before yielding to the event loop; about 1 ms of work. */
 const processesATurn = 100;

@@ -1,34 +1,11 @@
-/** Parses `/proc/PID/stat`. */
+/** Reads `/proc/PID/stat`. */
 import { readFileSync } from 'node:fs';
-
-export interface ProcessStat {
-  /** The program's name, truncated to 15 characters. */
-  readonly name: string;
-  readonly state: string;
-  readonly parent: number;
-  readonly group: number;
-  readonly session: number;
-  readonly threads: number;
-  /** Start time in clock ticks since boot. Together with the pid, it identifies a process until the machine reboots. */
-  readonly startTicks: string;
-}
+import { parseProcessStat, type ProcessStat } from '@systole/kernel';
 
 /** Returns undefined if the process does not exist. */
 export function statOf(pid: number): ProcessStat | undefined {
   try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-    // The name may itself contain parentheses and spaces, so split at the last closing parenthesis.
-    const nameEnd = stat.lastIndexOf(')');
-    const fields = stat.slice(nameEnd + 2).split(' ');
-    return {
-      name: Buffer.from(stat.slice(stat.indexOf('(') + 1, nameEnd), 'latin1').toString('utf8'),
-      state: fields[0] ?? '',
-      parent: Number(fields[1]),
-      group: Number(fields[2]),
-      session: Number(fields[3]),
-      threads: Number(fields[17]),
-      startTicks: fields[19] ?? '',
-    };
+    return parseProcessStat(readFileSync(`/proc/${pid}/stat`, 'utf8'));
   } catch {
     return undefined;
   }

@@ -1,6 +1,8 @@
 /** Tells a service that is busy with a slow request from one that is hung, by the work that its processes do meanwhile. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { clockTickMs, ignoringCodes, parseProcessStat } from '@systole/kernel';
+import { readIfPresent } from '../../drivers/systemd/files.ts';
 import type { ServiceProcesses } from '../../src/health-check.ts';
 
 interface Counters {
@@ -17,8 +19,6 @@ export interface ActivitySample {
 /** The timers and background threads of a hung process stay well below both rates. */
 const cpuShareMin = 0.03;
 const bytesPerMsMin = 64;
-/** Linux reports CPU time in these units on every architecture. */
-const tickMs = 10;
 
 /** A process that has started between the samples counts in full. One that has exited counts through its parent. */
 export function isWorking(before: ActivitySample, after: ActivitySample): boolean {
@@ -30,31 +30,19 @@ export function isWorking(before: ActivitySample, after: ActivitySample): boolea
         (sum, [pid, counters]) => sum + Math.max(0, counters[name] - (before.processes.get(pid)?.[name] ?? 0)),
         0,
       );
-  return growth('cpuMs') > Math.max(tickMs, cpuShareMin * periodMs) || growth('bytes') > bytesPerMsMin * periodMs;
+  return growth('cpuMs') > Math.max(clockTickMs, cpuShareMin * periodMs) || growth('bytes') > bytesPerMsMin * periodMs;
 }
 
-const read = (pid: number | 'self', name: string): string => readIfPresent(`/proc/${pid}/${name}`);
-
-/** Empty if the file or its process is gone, or if the kernel does not offer the file to this process. */
-function readIfPresent(path: string): string {
-  try {
-    return readFileSync(path, 'latin1');
-  } catch (error) {
-    if (['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) return '';
-    throw error;
-  }
-}
+/** Empty if the process is gone, or if the kernel does not offer the file to this process. */
+const read = (pid: number | 'self', name: string): string =>
+  ignoringCodes(['EACCES', 'EPERM'], () => readIfPresent(`/proc/${pid}/${name}`)) ?? '';
 
 function countersOf(pid: number): Counters {
-  const stat = read(pid, 'stat');
-  // User and system time, of the process and of the children that it has waited for.
-  const ticks = stat
-    .slice(stat.lastIndexOf(')') + 2)
-    .split(' ')
-    .slice(11, 15);
   const bytes = read(pid, 'io').match(/(?<=^[rw]char: )\d+/gmu) ?? [];
-  const sum = (texts: readonly string[]): number => texts.reduce((total, text) => total + Number(text), 0);
-  return { cpuMs: tickMs * sum(ticks), bytes: sum(bytes) };
+  return {
+    cpuMs: parseProcessStat(read(pid, 'stat')).cpuMs,
+    bytes: bytes.reduce((total, text) => total + Number(text), 0),
+  };
 }
 
 interface Membership {
@@ -80,7 +68,7 @@ async function scanProcesses(): Promise<readonly Membership[]> {
 export async function sampleActivity({ unit, mark, containerList }: ServiceProcesses): Promise<ActivitySample> {
   // This process has the daemon's timer slack, from which a mark is an offset.
   const markedSlack = mark === undefined ? undefined : Number(read('self', 'timerslack_ns')) + mark;
-  const containers = containerList === undefined ? [] : (readIfPresent(containerList).match(/[0-9a-f]{64}/gu) ?? []);
+  const containers = containerList === undefined ? [] : (readIfPresent(containerList)?.match(/[0-9a-f]{64}/gu) ?? []);
   // Docker and Podman name a container's cgroup after its ID.
   const isOwn = (cgroup: string): boolean => cgroup === unit || containers.some((id) => cgroup.includes(id));
   const all = await (scan ??= scanProcesses().finally(() => (scan = undefined)));

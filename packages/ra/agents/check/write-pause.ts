@@ -1,6 +1,7 @@
 /** Observes whether writes to a DRBD device on this node are paused, as they are for a few seconds after its replication link breaks. */
-import { globSync, readFileSync } from 'node:fs';
+import { globSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { readIfPresent } from '../../drivers/systemd/files.ts';
 
 export interface WriteSample {
   /** The contents of `/proc/drbd`. Only DRBD 8.4 lists its devices there. */
@@ -23,18 +24,9 @@ export function isWritePaused(before: WriteSample, after: WriteSample): boolean 
   });
 }
 
-function readIfPresent(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch (error) {
-    if (['ENOENT', 'ENODEV'].includes((error as NodeJS.ErrnoException).code ?? '')) return '';
-    throw error;
-  }
-}
-
 const sample = (): WriteSample => ({
-  states: readIfPresent('/proc/drbd'),
-  counters: new Map(globSync('/sys/block/drbd*/stat').map((path) => [path, readIfPresent(path)])),
+  states: readIfPresent('/proc/drbd') ?? '',
+  counters: new Map(globSync('/sys/block/drbd*/stat').map((path) => [path, readIfPresent(path) ?? ''])),
 });
 
 export async function observeWritePause(periodMs: number): Promise<boolean> {

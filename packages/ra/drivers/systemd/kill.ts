@@ -4,25 +4,26 @@
  */
 import { constants } from 'node:os';
 import type { Operation } from './operation.ts';
-import { processesByName, signalAll } from './processes.ts';
+import { processesOf, signalAll } from './processes.ts';
 import { findFollowers, findParts, ownedUnits } from './relations.ts';
 import { refuseStarts } from './start-locks.ts';
 import { isLauncher, isService, namesOf, runsContainer, type Unit } from './unit.ts';
 
+const isKillable = (unit: Unit): boolean => isService(unit) && !isLauncher(unit) && !runsContainer(unit);
+
 /** The processes are suspended first, because systemd may be slow to respond. */
-async function killProcesses(op: Operation, name: string): Promise<Unit> {
-  signalAll(processesByName(name), 'SIGSTOP');
-  const unit = await op.unit(name);
-  if (isService(unit) && !isLauncher(unit) && !runsContainer(unit))
-    await op.signal(name, 'all', constants.signals.SIGKILL);
-  else signalAll(processesByName(name), 'SIGCONT');
-  return unit;
+async function killProcesses(op: Operation, unit: Unit): Promise<void> {
+  signalAll(processesOf(unit), 'SIGSTOP');
+  await op.signal(unit.name, 'all', constants.signals.SIGKILL);
 }
 
 export async function kill(op: Operation, name: string): Promise<void> {
-  const unit = await killProcesses(op, name);
+  const unit = await op.unit(name);
+  // The script `systemd-unit` has suspended the unit's processes, and some units need them for their stop.
+  if (isKillable(unit)) await killProcesses(op, unit);
+  else signalAll(processesOf(unit), 'SIGCONT');
   const { followers, triggered } = await findFollowers(op, unit);
   refuseStarts(op, namesOf([...ownedUnits(unit, await findParts(op, unit)), ...triggered]));
-  await Promise.all(followers.map((one) => killProcesses(op, one.name)));
+  await Promise.all(followers.filter(isKillable).map((one) => killProcesses(op, one)));
   await Promise.all(namesOf([unit, ...triggered]).map((one) => op.queueStop(one)));
 }

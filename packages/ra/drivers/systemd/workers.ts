@@ -3,14 +3,15 @@
  * lines `start MAIN_PID FROM UNTIL` and `session SESSION`.
  */
 import { appendFileSync, existsSync, mkdirSync, rmSync } from 'node:fs';
+import { clockTickMs } from '@systole/kernel';
 import { readIfPresent } from './files.ts';
 import type { Operation } from './operation.ts';
-import { describeProcesses, processesOf, signalAll, tickMs, ticksAt } from './processes.ts';
+import { describeProcesses, processesOf, signalAll, ticksAt } from './processes.ts';
 import { selectWorkers, type StartRecord, stopScope, type UnitProcess } from './rules.ts';
 import { isDown, leavesProcesses, type Unit } from './unit.ts';
 
 /** Workers that detach within this time after a start belong to it. */
-const startWindowTicks = 5000 / tickMs;
+const startWindowTicks = 5000 / clockTickMs;
 
 const recordPath = (op: Operation, name: string): string => `${op.stateDirectory}/unit-${name}.started`;
 

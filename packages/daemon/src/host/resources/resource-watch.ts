@@ -6,9 +6,10 @@
  */
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ProcessStat } from '@systole/kernel';
 import type { WatchResource } from '@systole/lrm';
 import { beginOf, mainProcesses, markedProcesses } from '@systole/linux/processes/process-mark';
-import { isOver, type ProcessStat, statOf } from '@systole/linux/processes/process-stat';
+import { isOver, statOf } from '@systole/linux/processes/process-stat';
 import type { ServiceManager } from './service-manager.ts';
 import { TargetWatcher, type TargetWatcherParts } from './target-watcher.ts';
 

@@ -3,9 +3,10 @@
  * mark.
  */
 import { existsSync } from 'node:fs';
+import type { ProcessStat } from '@systole/kernel';
 import type { Launch } from '@systole/linux/processes/launch';
 import { ProcessRunner } from '@systole/linux/processes/process-runner';
-import { type ProcessStat, statOf } from '@systole/linux/processes/process-stat';
+import { statOf } from '@systole/linux/processes/process-stat';
 
 const timeoutMs = 10_000;
 const outputLimitBytes = 65_536;
