@@ -12,6 +12,7 @@ export const queryUnits = (names: readonly string[], timeoutMs: number): Promise
 export class UnitWatch {
   readonly #directories: readonly string[];
   #key = '';
+  #revision = '';
   #validUntil = 0;
   #units: Units = new Map();
 
@@ -25,14 +26,14 @@ export class UnitWatch {
     if (!existsSync('/run/systemd/system')) return new Map();
     const key = JSON.stringify([
       names,
-      revision,
       this.#directories.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs),
     ]);
-    if (key === this.#key && now < this.#validUntil) return this.#units;
+    if (key === this.#key && revision === this.#revision && now < this.#validUntil) return this.#units;
     const units = await queryUnits(names, inspectionMs);
     // systemd reloads shortly after its files change, so a change is read twice.
     this.#validUntil = key === this.#key && units.size > 0 ? now + rereadMs : now;
     this.#key = key;
+    this.#revision = revision;
     this.#units = units;
     return units;
   }

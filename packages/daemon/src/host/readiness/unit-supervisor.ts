@@ -47,6 +47,11 @@ export class UnitSupervisor {
   #units: Units = new Map();
   /** The names that `#units` answers. */
   #asked: readonly string[] = [];
+  /**
+   * Whether a unit is active is one of its facts, so they are read again after one has started or stopped. Only `inspect` updates
+   * this, because it runs while the cluster is idle, and the query would otherwise compete with the starts of a failover.
+   */
+  #invocations = '';
   #reading: Promise<Units> | undefined;
   #isLooking = false;
   /** The drop-ins may not match `#services`. */
@@ -85,6 +90,8 @@ export class UnitSupervisor {
     readonly own: readonly string[];
     readonly hazards: readonly UnitHazard[];
   }> {
+    this.#invocations = [...this.#units.values()].map(({ id }) => invocationOf(id)).join();
+    await this.#reading;
     const units = await this.#read();
     const strays = this.#services
       .filter(({ id }) => this.#strays.responds(id))
@@ -133,12 +140,10 @@ export class UnitSupervisor {
     return true;
   }
 
-  /** Whether a unit is active is one of its facts, so they are read again when one starts or stops. */
   #read(): Promise<Units> {
-    const revision = [...this.#units.values()].map(({ id }) => invocationOf(id)).join();
     const names = this.#names;
     this.#reading ??= this.#watch
-      .read(names, this.#parts.sources.now(), revision)
+      .read(names, this.#parts.sources.now(), this.#invocations)
       .then((units) => {
         if (units.size > 0) [this.#units, this.#asked] = [units, names];
         return this.#units;

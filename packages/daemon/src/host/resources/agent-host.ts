@@ -112,7 +112,7 @@ export class AgentHost {
       if (!id.startsWith(runPrefix)) give({ type: 'processGone', id });
     };
     const serviceManager = new ServiceManager(launch);
-    this.#secrets = new EnvironmentSecrets((unit, names) => serviceManager.show(unit, names, environmentTimeoutMs));
+    this.#secrets = new EnvironmentSecrets((unit, names) => serviceManager.show([unit], names, environmentTimeoutMs));
     this.#runner = new ProcessRunner(ended, helpers, launch);
     this.#resident = new ResidentRunner({
       directory: dirname(helpers),

@@ -67,7 +67,7 @@ export class ResourceWatch {
 
   // ---- processes ----
 
-  /** Finds the processes of the pending resources. One scan serves all that are pending when it starts. */
+  /** Finds the processes of the pending resources. One scan, and one query of systemd, serve all that are pending when it starts. */
   async #search(): Promise<void> {
     this.#isSearching = true;
     try {
@@ -75,12 +75,14 @@ export class ResourceWatch {
         const wanted = [...this.#wanted.values()];
         this.#wanted = new Map();
         const { marked, scannedCount } = await markedProcesses(new Map(wanted.map(({ mark, begin }) => [mark, begin])));
-        for (const { resource, mark, program, unit } of wanted) {
-          const own = mainProcesses(marked.get(mark) ?? [], { daemon: process.pid, program });
-          const all =
-            unit === undefined || own.length > 0 ? own : await this.#parts.serviceManager.mainProcessesOf(unit);
-          for (const one of all) this.#watchProcess(resource, one, describeExit(one, resource, program));
+        const unmarked: WatchResource[] = [];
+        for (const one of wanted) {
+          const own = mainProcesses(marked.get(one.mark) ?? [], { daemon: process.pid, program: one.program });
+          this.#watchAll(one, own);
+          if (own.length === 0) unmarked.push(one);
         }
+        const ofUnits = await this.#parts.serviceManager.mainProcessesOf(unmarked.flatMap(({ unit }) => unit ?? []));
+        for (const one of unmarked) this.#watchAll(one, ofUnits.get(one.unit ?? '') ?? []);
         await sleep(scannedCount * pauseMsPerProcess, undefined, { ref: false });
       }
     } catch (error) {
@@ -88,6 +90,10 @@ export class ResourceWatch {
     } finally {
       this.#isSearching = false;
     }
+  }
+
+  #watchAll({ resource, program }: WatchResource, processes: readonly WatchedProcess[]): void {
+    for (const one of processes) this.#watchProcess(resource, one, describeExit(one, resource, program));
   }
 
   #watchProcess(resource: string, one: WatchedProcess, loss: string): void {

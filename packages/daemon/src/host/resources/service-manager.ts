@@ -7,9 +7,21 @@ import type { ProcessStat } from '@systole/kernel';
 import type { Launch } from '@systole/linux/processes/launch';
 import { ProcessRunner } from '@systole/linux/processes/process-runner';
 import { statOf } from '@systole/linux/processes/process-stat';
+import { relatedUnits } from './environment-secrets.ts';
 
 const timeoutMs = 10_000;
-const outputLimitBytes = 65_536;
+/** Enough for the main processes of several thousand units. */
+const outputLimitBytes = 2 ** 20;
+
+type UnitProcess = ProcessStat & { readonly pid: number };
+
+const partsIn = (shown: string): readonly string[] => relatedUnits(shown).filter((name) => name.endsWith('.service'));
+
+function mainProcessIn(shown: string): readonly UnitProcess[] {
+  const pid = Number(/^MainPID=(\d+)$/m.exec(shown)?.[1]);
+  const stat = pid > 0 ? statOf(pid) : undefined;
+  return stat === undefined ? [] : [{ ...stat, pid }];
+}
 
 export class ServiceManager {
   readonly #runner: ProcessRunner;
@@ -27,21 +39,25 @@ export class ServiceManager {
     );
   }
 
-  /** Includes those of the unit's parts. Empty without systemd, or if the unit does not exist. */
-  async mainProcessesOf(unit: string): Promise<readonly (ProcessStat & { readonly pid: number })[]> {
+  /** For each unit, its own main process and those of its parts. Empty without systemd, or if the unit does not exist. */
+  async mainProcessesOf(units: readonly string[]): Promise<ReadonlyMap<string, readonly UnitProcess[]>> {
     // If systemd does not respond, the agent will report that.
-    const outputs = [await this.show(unit, 'MainPID,ConsistsOf', timeoutMs)];
-    for (const part of /^ConsistsOf=(.*)$/m.exec(outputs.join())?.[1]?.match(/\S+\.service/g) ?? [])
-      outputs.push(await this.show(part, 'MainPID', timeoutMs));
-    return outputs.flatMap((output) => {
-      const pid = Number(/^MainPID=(\d+)$/m.exec(output)?.[1]);
-      const stat = pid > 0 ? statOf(pid) : undefined;
-      return stat === undefined ? [] : [{ ...stat, pid }];
-    });
+    const own = await this.#showEach(units, 'MainPID,ConsistsOf');
+    const parts = await this.#showEach([...own.values()].flatMap(partsIn), 'MainPID');
+    const processesOf = (shown: string): readonly UnitProcess[] =>
+      [shown, ...partsIn(shown).map((part) => parts.get(part) ?? '')].flatMap(mainProcessIn);
+    return new Map([...own].map(([unit, shown]) => [unit, processesOf(shown)]));
+  }
+
+  /** `systemctl show` prints one paragraph for each unit, in order. `Id` keeps a paragraph from being empty. */
+  async #showEach(units: readonly string[], properties: string): Promise<ReadonlyMap<string, string>> {
+    if (units.length === 0) return new Map();
+    const paragraphs = (await this.show(units, `Id,${properties}`, timeoutMs)).split('\n\n');
+    return new Map(units.map((unit, index) => [unit, paragraphs[index] ?? '']));
   }
 
   /** The output of `systemctl show`. It is empty without systemd, or after the timeout. */
-  show(unit: string, properties: string, withinMs: number): Promise<string> {
+  show(units: readonly string[], properties: string, withinMs: number): Promise<string> {
     const program = ['/usr/bin/systemctl', '/bin/systemctl'].find((path) => existsSync(path));
     if (program === undefined || !existsSync('/run/systemd/system')) return Promise.resolve('');
     const id = `unit/${(this.#count += 1)}`;
@@ -49,7 +65,7 @@ export class ServiceManager {
     this.#runner.start({
       type: 'startProcess',
       id,
-      argv: [program, 'show', `--property=${properties}`, '--', unit],
+      argv: [program, 'show', `--property=${properties}`, '--', ...units],
       environment: {},
       stdin: '',
       timeoutMs: withinMs,
