@@ -3,6 +3,7 @@ import { areInConflict, diff, type Procedure, procedureOfRun, proceduresIn, scop
 import type { Logger } from '@systole/linux/system/log';
 import type { TaskRunner } from '@systole/machine/task-runner';
 import { isDriven, isForced, progressOf } from '@systole/procedures/driven-record';
+import type { Situation } from '@systole/procedures/driven-steps';
 import { Driver, isRefusal, stepOrigin } from '@systole/procedures/driven/driver';
 import { kinds } from '@systole/services/steps/kinds';
 import { nodeAddresses } from '@systole/status/membership';
@@ -11,14 +12,15 @@ import type { Backend } from '../http/request/backend.ts';
 import { fulfil } from './procedure-requests.ts';
 
 const tickMs = 100;
-/** A step that waits evaluates the whole CIB, which may take at most a twentieth of the daemon's time. */
-const stepShare = 20;
-/** Several of them together may take a tenth. */
-const totalShare = 10;
+/** The steps that wait are evaluated together. One may take a twentieth of the daemon's time, and several a tenth. */
+const timeShare = { one: 20, several: 10 };
+const retryMs = 10_000;
 
 interface DrivenRun {
   readonly driver: Driver;
-  restUntil: number;
+  isWaiting: boolean;
+  /** After an error. */
+  retryAt: number;
 }
 
 /** The ban of a failed procedure is still lifted if its node is lost. */
@@ -34,19 +36,18 @@ export function procedureDriver(
   const runs = new Map<string, DrivenRun>();
   /** The procedures with a move in progress, by run id. A task may outlast a procedure that was abandoned. */
   const busy = new Map<string, Procedure>();
+  /** When the steps that wait are evaluated again. */
+  let restUntil = 0;
   const mayStart = (procedure: Procedure): boolean =>
     busy.values().every((other) => !areInConflict(scopeOf(procedure), scopeOf(other)));
   const addressOf = (name: string): string | undefined =>
     nodeAddresses(backend).find((one) => one.name === name)?.address;
 
-  async function step(runId: string, own: DrivenRun, count: number): Promise<void> {
+  async function step(runId: string, own: DrivenRun, situation: Situation): Promise<void> {
     const { driver } = own;
-    const begin = performance.now();
-    const cib = withQuorum(node.cib, true);
-    const remaining = node.isClusterIdle ? [] : node.remainingActions;
-    const next = driver.next({ cib, present: { now: wall(), timeZone }, remaining, addressOf }, runId);
-    const share = Math.max(stepShare, totalShare * count);
-    own.restUntil = performance.now() + (next === undefined ? share * (performance.now() - begin) : 0);
+    const { cib } = situation;
+    const next = driver.next(situation, runId);
+    own.isWaiting = next === undefined;
     const procedure = procedureOfRun(cib.status, runId);
     if (next === undefined || procedure === undefined) return;
     const { key } = next;
@@ -88,20 +89,28 @@ export function procedureDriver(
     const procedures = proceduresIn(node.cib.status).filter(needsDriver);
     for (const runId of runs.keys()) if (!procedures.some((one) => one.runId === runId)) runs.delete(runId);
     if (quorum !== 'held' || !isAgreed) return;
+    const begin = performance.now();
+    const isRested = begin >= restUntil;
+    const remaining = node.isClusterIdle ? [] : node.remainingActions;
+    const situation = { cib: withQuorum(node.cib, true), present: { now: wall(), timeZone }, remaining, addressOf };
     for (const procedure of procedures) {
       const own = runs.getOrInsertComputed(procedure.runId, () => ({
         driver: new Driver(node.self, kinds),
-        restUntil: 0,
+        isWaiting: false,
+        retryAt: 0,
       }));
-      if (busy.has(procedure.runId) || performance.now() < own.restUntil || !mayStart(procedure)) continue;
+      const isDue = begin >= own.retryAt && (isRested || !own.isWaiting);
+      if (busy.has(procedure.runId) || !isDue || !mayStart(procedure)) continue;
       busy.set(procedure.runId, procedure);
-      step(procedure.runId, own, procedures.length)
+      step(procedure.runId, own, situation)
         .catch((error: unknown) => {
-          own.restUntil = performance.now() + 100 * tickMs;
+          own.retryAt = performance.now() + retryMs;
           log.warn({ event: 'procedure.error', err: error }, 'could not advance the procedure');
         })
         .finally(() => busy.delete(procedure.runId));
     }
+    const end = performance.now();
+    if (isRested) restUntil = end + (procedures.length > 1 ? timeShare.several : timeShare.one) * (end - begin);
   };
   return { intervalMs: tickMs, isNeeded: () => proceduresIn(node.cib.status).some(needsDriver), run };
 }

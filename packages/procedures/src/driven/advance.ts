@@ -58,6 +58,9 @@ const marginMs = 30_000;
 /** How long the result is kept for the command. */
 const endedMs = 10_000;
 
+/** Concurrent procedures share a situation, and evaluating its CIB is most of the cost of a move. */
+const states = new WeakMap<Situation, ClusterState>();
+
 export function advance(situation: Situation, { kinds, self, runId, report, lasted }: Local): Next | undefined {
   const { cib, present } = situation;
   const procedure = procedureOfRun(cib.status, runId);
@@ -67,7 +70,7 @@ export function advance(situation: Situation, { kinds, self, runId, report, last
   const { position, round = 0, rollback, isCancelled, hasEnded, memory = {}, warnings = [] } = progress;
   // The deadline changes when an operator retries a failed action.
   const key = [runId, position, rollback?.undone, round, deadline].join(' ');
-  const state = stateOf(cib, present);
+  const state = states.getOrInsertComputed(situation, () => stateOf(cib, present));
   const isInCharge = node === self || successorOf(node, state) === self;
   if (hasEnded === true) {
     if (!isInCharge || present.now <= deadline * 1000) return undefined;
