@@ -112,7 +112,10 @@ export const routes = {
     summary: 'Get the failures that the cluster would and would not survive',
     permission: 'read',
     action: 'read the resilience analysis',
-    parameters: parameters<{ wait: boolean }>({ wait: '`false` does not wait for the analysis of a large cluster.' }),
+    parameters: parameters<{ wait: boolean; analyze?: boolean }>({
+      wait: '`false` does not wait for the analysis of a large cluster.',
+      analyze: '`false` skips the analysis, and returns only the results of the standby checks.',
+    }),
     response: json<Resilience>(),
     // The analysis of a large cluster takes up to ten seconds per node.
     timeoutMs: ({ wait }: { readonly wait: boolean }) => (wait ? 600_000 : undefined),

@@ -76,6 +76,15 @@ const isSmall = ({ cib, report }: LossFacts): boolean =>
 const summarize = (losses: readonly Loss[], facts: LossFacts): Resilience =>
   summarizeLosses(withLocalFiles(withLocalData(losses, facts), facts), risksOf(facts));
 
+function standbyResults(cib: Cib, { nodes }: StatusReport): Pick<Resilience, 'standbyProblems' | 'recentDifferences'> {
+  const problems = standbyProblems(cib, nodes);
+  const recent = publishedProblems(cib).filter(({ toleratedUntil }) => toleratedUntil !== undefined);
+  return {
+    ...(problems.length === 0 ? {} : { standbyProblems: problems }),
+    ...(recent.length === 0 ? {} : { recentDifferences: recent }),
+  };
+}
+
 /** A lag changes at every monitor, and affects no prediction. */
 const withoutLag = (key: string, value: unknown): unknown =>
   key === 'lagSeconds' || key === 'lagBytes' ? undefined : value;
@@ -96,8 +105,8 @@ export class ResilienceMonitor {
   async current(mode: 'wait' | 'background'): Promise<Resilience> {
     const { report, pending } = await this.#awaitFenceChecks(fenceCheckWaitMs[mode]);
     const { cib } = this.#parts.sources.node;
-    const problems = standbyProblems(cib, report.nodes);
-    const recent = publishedProblems(cib).filter(({ toleratedUntil }) => toleratedUntil !== undefined);
+    const checked = standbyResults(cib, report);
+    const { standbyProblems: problems = [], recentDifferences: recent = [] } = checked;
     const facts = this.#factsOf(cib, report);
     const fencing = fencingEvidence(facts, this.#parts.sources.node.fencingAssessment.proofs);
     const analysis = withCurrentOutages(await this.#analyze(report, mode), report, this.#parts.sources.wall());
@@ -110,8 +119,7 @@ export class ResilienceMonitor {
         ? { ...unknownResilience(unchecked), losses: result.losses }
         : result),
       ...(fencing === undefined ? {} : { fencing }),
-      ...(problems.length === 0 ? {} : { standbyProblems: problems }),
-      ...(recent.length === 0 ? {} : { recentDifferences: recent }),
+      ...checked,
       ...defined({
         assumption:
           result.state === 'resilient' && unchecked === undefined
@@ -119,6 +127,15 @@ export class ResilienceMonitor {
             : undefined,
         suggestion: suggestionFor(cib),
       }),
+    };
+  }
+
+  /** Only the results of the standby checks, which need neither the policy engine nor the fence devices. */
+  async withoutAnalysis(): Promise<Resilience> {
+    const report = await this.#parts.report();
+    return {
+      ...unknownResilience('no analysis was requested'),
+      ...standbyResults(this.#parts.sources.node.cib, report),
     };
   }
 

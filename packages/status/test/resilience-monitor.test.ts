@@ -9,6 +9,7 @@ import { withAttributes } from '../../crm/src/status/node-state.ts';
 import { pendingFenceChecks } from '../src/resilience/fence-checks.ts';
 import { readinessAttribute } from '../src/resilience/readiness.ts';
 import { ResilienceMonitor } from '../src/resilience-monitor.ts';
+import { standbyProblemsAttribute } from '../src/standby/published-problems.ts';
 import type { StatusSources } from '../src/status-sources.ts';
 import { cluster, edited, factsOf, fence, names, present, web } from './resilience-support.ts';
 
@@ -150,4 +151,13 @@ test('no prediction is made while an unclean node blocks recovery', async () => 
     state: 'unknown',
     summary: 'Resilience is unknown: recovery is blocked until n3 is fenced',
   });
+});
+
+test('the results of the standby checks need no prediction', async () => {
+  const failed = { kind: 'command', node: 'n2', resource: 'web', primitives: ['web'], text: 'the test failed' };
+  const tolerated = { ...failed, kind: 'files', toleratedUntil: present.now + 1000 };
+  const attributes = { [standbyProblemsAttribute]: JSON.stringify([failed, tolerated]) };
+  const { monitor, asked } = monitorOf(withAttributes(cluster([fence, ...web]), 'n1', attributes));
+  expect(await monitor.withoutAnalysis()).toMatchObject({ standbyProblems: [failed], recentDifferences: [tolerated] });
+  expect(asked).toEqual([]);
 });

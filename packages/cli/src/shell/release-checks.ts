@@ -1,5 +1,5 @@
 /** Checks, before a restart, that the service could start again. */
-import type { StatusReport } from '@systole/api';
+import type { StandbyProblem, StatusReport } from '@systole/api';
 import { type Cib, type ServiceParts, servicesOfConfiguration } from '@systole/cib';
 import { checkNeededServices } from '@systole/diagnostics/questions/blocked-restart';
 import { indented, sh, SystoleError } from '@systole/kernel';
@@ -14,14 +14,20 @@ import { present } from '../host/time-zone.ts';
 import type { Context } from './context.ts';
 import { execute, startRun } from './procedure.ts';
 
+/** Returns the problems on all nodes, including differences of files that are still tolerated. */
+export async function runStandbyChecks({ client }: Context): Promise<readonly StandbyProblem[]> {
+  const { standbyProblems = [], recentDifferences = [] } = await client.getResilience({ wait: true, analyze: false });
+  return [...standbyProblems, ...recentDifferences];
+}
+
 /**
  * @param node The node of the only instance. Its restart is refused only if the server itself rejects its configuration.
  * @throws SystoleError `refused` if the release would not start, unless the command is forced.
  */
 export async function checkStandbys(context: Context, cib: Cib, service: ServiceParts, node?: string): Promise<void> {
-  const { standbyProblems = [], recentDifferences = [] } = await context.client.getResilience({ wait: true });
+  const found = await runStandbyChecks(context);
   const { failures } = await context.client.status();
-  const problems = [...standbyProblems, ...recentDifferences].filter((one) => one.node === (node ?? one.node));
+  const problems = found.filter((one) => one.node === (node ?? one.node));
   const { all, blocking } = releaseProblems(service, problems, failures, stateOf(cib, present()));
   const isRefused = blocking.some(
     ({ resource }) => node === undefined || hasConfigurationTest(cib.configuration, resource),

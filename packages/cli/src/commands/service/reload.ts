@@ -12,7 +12,7 @@ import { reloadOptions } from '../../options/service-reload.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
-import { noteIfNotProbed } from '../../shell/release-checks.ts';
+import { noteIfNotProbed, runStandbyChecks } from '../../shell/release-checks.ts';
 import { until } from '../../shell/until.ts';
 import { markLog } from './report.ts';
 
@@ -97,8 +97,7 @@ async function runStep(
 
 /** A certificate that was renewed on one node is still reloaded there, because the old one may be about to expire. */
 async function warnOfDifferences(context: Context, { servers }: ServiceParts): Promise<void> {
-  const { standbyProblems = [], recentDifferences = [] } = await context.client.getResilience({ wait: true });
-  for (const { kind, primitives, text } of [...standbyProblems, ...recentDifferences])
+  for (const { kind, primitives, text } of await runStandbyChecks(context))
     if (kind === 'files' && primitives.some((id) => servers.includes(id)))
       context.remark(`warning: ${text}; Systole does not copy files`);
 }

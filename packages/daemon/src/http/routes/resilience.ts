@@ -9,7 +9,8 @@ export const resilienceHandlers = (backend: Backend) =>
     getResilience: async ({ query }) => {
       const mode = query.wait === 'false' ? 'background' : 'wait';
       if (mode === 'wait') await checkStandbys(backend);
-      return ok(await backend.status.resilience.current(mode));
+      const { resilience } = backend.status;
+      return ok(await (query.analyze === 'false' ? resilience.withoutAnalysis() : resilience.current(mode)));
     },
     previewResilience: async ({ body }) => {
       const standbyProblems = await problemsAhead(backend, body);
