@@ -31,6 +31,7 @@ export interface Contender {
   readonly name: string;
   readonly debianPackage: string;
   readonly fences: boolean;
+  readonly isSystole?: true;
   readonly managerOf: (cluster: SystemdCluster, kind: Kind) => Manager;
 }
 
@@ -93,6 +94,7 @@ export const systole = (name: string, debianPackage: string, profile: string): C
   name,
   debianPackage,
   fences: true,
+  isSystole: true,
   managerOf: (cluster, kind) => underSystole(cluster, kind, profile),
 });
 
@@ -106,6 +108,16 @@ export const systemdAlone = (debianPackage: string): Contender => ({
   debianPackage,
   fences: false,
   managerOf: (cluster) => ({ start: () => Promise.resolve(), run: (services) => startUnits(cluster, services) }),
+});
+
+/** A contender that manages nothing, beside the same units. The difference from the contender is what the services add. */
+export const withoutServices = (contender: Contender): Contender => ({
+  ...contender,
+  name: `${contender.name} without services`,
+  managerOf: (cluster, kind) => ({
+    ...contender.managerOf(cluster, kind),
+    run: (services) => startUnits(cluster, services),
+  }),
 });
 
 const vrrpScript = ({ name, check }: Service, kind: Kind): string => `

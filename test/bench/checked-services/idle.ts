@@ -1,16 +1,18 @@
 /**
  * Compares idle nodes with stateless services. Each contender is a cluster of one machine, and all are measured at the same
  * time. The figures cover every process of a machine, including systemd and the servers, minus those of a machine on which
- * the same units run without a manager.
+ * the same units run without a manager. The first contender also runs without services, because a daemon's idle cost falls
+ * during its first minutes.
  */
 import { readFileSync } from 'node:fs';
 import os from 'node:os';
+import process from 'node:process';
 import { sleep } from '../../lab/command.ts';
-import { median, sideBySide } from '../../lab/figures.ts';
+import { median, sideBySide, spread } from '../../lab/figures.ts';
 import type { Machine } from '../../lab/namespaces.ts';
 import { cgroupMs, proportionalMB } from '../../lab/spent.ts';
 import { SystemdCluster } from '../../lab/systemd-cluster.ts';
-import { type Contender, type Settings, systemdAlone } from './contenders.ts';
+import { type Contender, type Settings, systemdAlone, withoutServices } from './contenders.ts';
 import { installUnits, type Service, servicesUpTo } from './units.ts';
 
 /** Memory is the mean of several readings, so that short-lived processes count in proportion to their lifetime. */
@@ -64,12 +66,14 @@ export async function compareIdleNodes(
   };
   const baseline = await open(systemdAlone(debianPackage));
   const sites: (typeof baseline)[] = [];
-  for (const contender of contenders) sites.push(await open(contender));
+  for (const contender of [...contenders, ...contenders.slice(0, 1).map(withoutServices)])
+    sites.push(await open(contender));
   await Promise.all(sites.map(({ manager }) => manager.start()));
 
   /** Returns each contender's usage in each round. */
   const measure = async (services: readonly Service[], hasChecks: boolean): Promise<readonly Usage[][]> => {
     await Promise.all([baseline, ...sites].map(({ manager }) => manager.run(services, hasChecks)));
+    console.error(`  ${services.length} services are configured after ${Math.round(process.uptime())} s`);
     await sleep(restS * 1000);
     const samples = sites.map((): Usage[] => []);
     for (let round = 0; round < rounds; round++) {
@@ -105,6 +109,9 @@ export async function compareIdleNodes(
     print('CPU, % of a core', 2, checked, ({ totalMs }) => totalMs / 10);
     print('Memory (PSS), MB', 1, checked, ({ megabytes }) => megabytes);
     if (size === 0) continue;
+    const [own = [], empty = []] = [checked[0], checked.at(-1)];
+    const added = own.map(({ totalMs }, round) => (totalMs - (empty[round]?.totalMs ?? Number.NaN)) / 10);
+    console.log(`  CPU that the services add to an empty Systole node, % of a core: ${spread(added, 2)}`);
     print("The servers' part of the CPU, % of a core", 2, checked, ({ serversMs }) => serversMs / 10);
     print('Checks per second', 1, checked, ({ checks }) => checks);
     if (size !== sizes.at(-1)) continue;
