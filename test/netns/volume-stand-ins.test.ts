@@ -259,6 +259,42 @@ test(
   },
 );
 
+test(
+  "DRBD cannot reconnect while the agent's routing rules block its port, and does afterwards",
+  onKernel,
+  async () => {
+    const agent = `runtime=/run peer_address=127.0.0.2 port=7800 strict=; . ${root}/packages/ra/agents/volume/port.sh
+is_connected() { false; }; read_state_in_handler() { :; }; forget() { rm /run/$1; }`;
+    const until = (text: string): string =>
+      `timeout 60 sh -c 'until grep "100:.${text}" /proc/drbd; do sleep 0.2; done'`;
+    const handshakes = 'dmesg | grep -c "systole-wiki: Handshake successful"';
+    const ends = '127.0.0.2:7800 127.0.0.1:7800';
+    const steps: readonly Step[] = [
+      createDisks,
+      ...setUp,
+      configure,
+      ...attach,
+      drbdadm('connect'),
+      peerConnects,
+      // The peer has a local address here, so the local table must come after the agent's rules, which follow the first rule.
+      'ip rule add preference 100 lookup local && ip rule delete preference 0 && ip rule add preference 0 fwmark 1 lookup local',
+      `printf '%s\\n' '${agent}' >/run/agent; echo '. /run/agent; block_port && exit 4' >/run/handler`,
+      'drbdsetup primary 100',
+      `drbdsetup disconnect ${ends} --force`,
+      until('.*UpToDate/Outdated C r'),
+      'dd if=/dev/zero of=/dev/drbd100 bs=4k count=1 oflag=direct',
+      `drbdsetup connect peer ${ends} --protocol=C --connect-int=1`,
+      ['sleep 10; cat /proc/drbd; ip rule list', /(?<=cs:)\w+|[sd]port 7800 unreachable/u],
+      [handshakes, /\d+/u],
+      '(. /run/agent; unblock_port)',
+      `timeout 60 sh -c 'until [ $(${handshakes}) -gt 1 ]; do sleep 0.2; done'`,
+    ];
+    const results = (await realTranscript(steps)).slice(-11).map((line) => line.replace(/ from: .*/su, ''));
+    const blocked = '0 WFConnection WFConnection dport 7800 unreachable sport 7800 unreachable';
+    expect(results).toEqual([...Array.from({ length: 7 }, () => '0'), blocked, '0 1', '0', '0']);
+  },
+);
+
 // --- the cluster ---
 
 const rulePath = `//rsc_location[@id='${recordId}']/rule`;

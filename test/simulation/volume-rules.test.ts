@@ -33,6 +33,7 @@ const proofFacts: readonly Partial<VolumeFacts>[] = [
     { verdict, isUnproven: true },
   ]),
   { isPeerStale: true },
+  ...combinationsOf<Partial<VolumeFacts>>({ isPeerSilent: [true], isUnacknowledged: [true], isStrict: [false, true] }),
   ...combinationsOf<Partial<VolumeFacts>>({
     isStrict: [false, true],
     isHungAlone: [false, true],
@@ -79,14 +80,15 @@ const assignments = (facts: VolumeFacts): string =>
   `unproven=${flag(facts.isUnproven)} continued_alone=${flag(facts.hasContinuedAlone)} ` +
   `shared_position=${flag(facts.hasSharedPosition)} unconfirmed=${flag(facts.isUnconfirmed)} ` +
   `source_kib=${facts.isSource === true ? 4 : ''} both_kept=${flag(facts.isKeptByBoth)} strict=${flag(facts.isStrict)} ` +
-  `withheld=${flag(facts.isWithheld)} peer_state=${facts.isPeerServing === true ? 'primary' : ''} ` +
+  `withheld=${flag(facts.isWithheld)} peer_state=${facts.isPeerServing === true ? 'primary' : facts.isPeerSilent === true ? '' : 'proven'} ` +
+  `unacknowledged=${flag(facts.isUnacknowledged)} ` +
   `stalled_ms=${facts.isHungAlone === true ? 60_000 : 0} answered_ms=20000 ` +
   `peer_stale=${flag(facts.isPeerStale)} comparing=${flag(facts.isComparing)} unsynced_kib=${facts.hasDifferences === true ? 4 : 0}`;
 
 const script = `. "$1"
 decide() {
   verdicts=''
-  for rule in has_current_data may_be_primary must_claim_for_promotion may_release; do
+  for rule in has_current_data may_be_primary must_claim_for_promotion may_release may_acknowledge_claim must_block_port; do
     if $rule; then verdicts="$verdicts true"; else verdicts="$verdicts false"; fi
   done
   choose_step
@@ -121,6 +123,8 @@ test('for every combination of facts', () => {
       rules.mayBePrimary(facts),
       rules.mustClaimForPromotion(facts),
       rules.mayRelease(facts),
+      rules.mayAcknowledgeClaim(facts),
+      rules.mustBlockPort(facts),
       rules.chooseStep(facts) ?? '',
     ].join(' '),
   );

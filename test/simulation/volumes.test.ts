@@ -244,3 +244,23 @@ describe('service set --data', () => {
     expect(textOf({}, [seconds, power(1, 20_000)])).toMatch(/service set wiki --data: (?:finished|rolled back)/);
   });
 });
+
+class NeverWaitsForTheMark extends VolumeRules {
+  override mustBlockPort(): boolean {
+    return false;
+  }
+}
+
+test('an outdated copy never connects to the primary before it has been marked, however short the outage is', () => {
+  const outages: Faults = [3, 4, 5, 6, 7, 8].map((seconds, index) => [
+    15 + 30 * index,
+    { kind: 'volumeLink', forMs: seconds * 1000 },
+  ]);
+  const exposuresWith = (subject: Subject): readonly string[] => {
+    const { violation, transcript } = runWith(outages, subject);
+    expect(violation).toBeUndefined();
+    return transcript.lines(0, Number.MAX_SAFE_INTEGER).filter((line) => line.includes('could use this outdated copy'));
+  };
+  expect(exposuresWith(shipped)).toEqual([]);
+  expect(exposuresWith(withRules(new NeverWaitsForTheMark()))).not.toEqual([]);
+});

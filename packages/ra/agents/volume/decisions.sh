@@ -19,6 +19,7 @@
 #   peer_crashed      set from a takeover until the whole volume has been compared
 #   withheld          set if the copy is Outdated, but marked as Inconsistent for DRBD
 #   peer_state        the state in the peer's report, while this copy is a secondary that is not connected
+#   unacknowledged    set until the peer has reported that it is ready to connect under the current record
 #   strict            set if the volume requires two copies
 #   exposed           set if the link must be encrypted, but the kernel would not enforce that
 #   stalled_ms        how long requests have been waiting for the disk, without any of them completing
@@ -169,6 +170,15 @@ must_withhold() {
 	[ "$holder:$strict" = peer: ] && { [ "$peer_state" = primary ] || [ "$peer_state" = connected ]; }
 }
 
+# DRBD never declares an Inconsistent copy UpToDate, and a disk that is attached later is marked before it connects.
+may_acknowledge_claim() {
+	[ "$holder" = peer ] && { [ -n "$withheld" ] || [ "$disk" = Inconsistent ] || ! has_disk; }
+}
+
+must_block_port() {
+	[ "$role:$holder:$strict:$unacknowledged" = Primary:self::yes ] && ! is_connected
+}
+
 # Sets `step` to what the monitor does next, or to nothing.
 choose_step() {
 	step=''
@@ -221,6 +231,9 @@ choose_secondary_step() {
 		step=restore
 	elif [ "$disk:$withheld:$verdict" = Outdated::connect ] && must_withhold; then
 		step=withhold
+	elif [ "$holder:$strict:$disk:$peer_state" = peer::Outdated: ]; then
+		# The peer may still be the primary, although its daemon is down.
+		step=''
 	elif [ "$connection $verdict" = 'StandAlone connect' ]; then
 		step=connect
 		[ "$holder" != peer ] || step=connect_discarding

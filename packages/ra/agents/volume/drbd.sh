@@ -206,8 +206,8 @@ write_configuration() {
 # The kernel starts the handlers with an almost empty environment.
 write_handler_environment() {
 	printf "export %s='%s'\n" OCF_RESKEY_name "$name" OCF_RESKEY_CRM_meta_on_node "$self" OCF_RESOURCE_INSTANCE "$instance" \
-		OCF_RESKEY_copies "$OCF_RESKEY_copies" OCF_RESKEY_minor "$minor" OCF_RESKEY_strict "$strict" PATH "$PATH" \
-		HA_RSCTMP "$state_dir" SYSTOLE_SOCKET "$SYSTOLE_SOCKET" SYSTOLE_NODE "$SYSTOLE_NODE" >"$runtime/environment"
+		OCF_RESKEY_copies "$OCF_RESKEY_copies" OCF_RESKEY_minor "$minor" OCF_RESKEY_port "$port" OCF_RESKEY_strict "$strict" \
+		PATH "$PATH" HA_RSCTMP "$state_dir" SYSTOLE_SOCKET "$SYSTOLE_SOCKET" SYSTOLE_NODE "$SYSTOLE_NODE" >"$runtime/environment"
 }
 
 # A power cut leaves the files behind. If a later volume reused the port or device number, drbdadm would reject both.

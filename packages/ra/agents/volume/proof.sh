@@ -99,6 +99,7 @@ END
 
 publish_report() {
 	name_copy_state
+	publish_acknowledgment || return
 	publish_attribute "$copy_attribute" "$copy_state ${position:--} ${generations:--}${connect_problem:+ $connect_problem}"
 }
 

@@ -57,6 +57,7 @@ write_claim() {
 	# The witness is a few seconds old, and the activity log has the writes since then.
 	if [ -n "$shared_position" ] && [ "$peer_disk" != UpToDate ]; then save_recent_writes 9>&- || log "cannot write $recent_writes_file"; fi
 	forget shared-position
+	block_port || warn "cannot block port $port, so DRBD may reconnect before $peer has marked its copy as outdated"
 }
 
 # For a secondary that has just outdated itself. The primary would otherwise have no record until its next monitor. Call it with the lock.

@@ -202,7 +202,7 @@ publish_attribute() {
 
 withdraw_attributes() {
 	for attribute in "$copy_attribute" "$verify_attribute" "$verified_attribute" "$kept_attribute" "$stall_attribute" "$key_attribute" \
-		"$protection_attribute"; do
+		"$protection_attribute" "$acknowledgment_attribute"; do
 		attrd_updater -n "$attribute" -D >&2 || log "cannot delete the node attribute $attribute"
 	done
 	return 0
@@ -274,6 +274,7 @@ converge() {
 	note_peer_state
 	keep_differences || log "cannot exchange the reports on the differing blocks with $peer"
 	advance || return 0
+	! is_port_blocked || with_record_lock unblock_port_if_safe || log "cannot unblock port $port"
 	note_awaited_peer
 	schedule_comparison
 	publish

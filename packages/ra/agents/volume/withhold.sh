@@ -54,7 +54,7 @@ note_withheld() {
 # A node whose root file system is full must still get its second copy.
 step_withhold() {
 	is_still_outdated || return
-	note_withheld || { step_connect_discarding; return 1; }
+	note_withheld || { acknowledge_claim; step_connect_discarding; return 1; }
 	take_down || return
 	mark_consistent 0 || log "cannot mark $backing as inconsistent"
 	attach

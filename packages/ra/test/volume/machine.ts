@@ -70,6 +70,7 @@ const healthyCluster = {
   peer: 'member',
   /** The peer's node attributes. */
   peerReport: `proven 201 ${generation}`,
+  peerAcknowledged: '-',
   peerVerified: '',
   peerKept: '',
   peerStall: '',

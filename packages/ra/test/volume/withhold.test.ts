@@ -31,6 +31,7 @@ test.for([
   const node = withheld().set({ cluster: { peerReport } });
   node.run('monitor');
   expect([node.drbd.disk, node.read(note)]).toEqual(['Outdated', undefined]);
+  expect(node.drbd.connection).toBe(peerReport === '' ? 'StandAlone' : 'Connecting');
 });
 
 test('removing the mark needs no free space', () => {

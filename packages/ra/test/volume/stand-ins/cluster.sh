@@ -68,6 +68,7 @@ tool_attrd_updater() {
 	"-Q -n $3 -N n2")
 		case $3 in
 		volume-copy-*) value=$peerReport ;;
+		volume-acknowledged-*) value=$peerAcknowledged ;;
 		volume-verified-*) value=$peerVerified ;;
 		volume-kept-*) value=$peerKept ;;
 		volume-stall-*) value=$peerStall ;;

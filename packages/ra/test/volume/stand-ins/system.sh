@@ -70,6 +70,14 @@ tool_ip() {
 		# shellcheck disable=SC2086 # a line is a command
 		while read -r line; do change_xfrm $line || return; done
 		;;
+	'-4 rule list') cat stand-ins/rule-* 2>/dev/null || : ;;
+	"-4 rule add to $5 ipproto tcp $8 $9 unreachable")
+		echo "32765:	from all to $5 ipproto tcp $8 $9 unreachable" >"stand-ins/rule-$8"
+		;;
+	"-4 rule delete to $5 ipproto tcp $8 $9 unreachable")
+		[ -e "stand-ins/rule-$8" ] || die 2 'RTNETLINK answers: No such file or directory'
+		rm "stand-ins/rule-$8"
+		;;
 	'-s xfrm state get '*) echo "	  $encryptedBytes(bytes), 0(packets)" ;;
 	*) change_xfrm "$@" ;;
 	esac

@@ -7,6 +7,7 @@ import type { CopyEvidence, PeerReport } from './volume-proof.ts';
 import type { VolumeFacts } from './volume-rules.ts';
 
 export const copyAttribute = `volume-copy-${volumeIds.primitive}`;
+export const acknowledgmentAttribute = `volume-acknowledged-${volumeIds.primitive}`;
 export const scoreAttribute = `master-${volumeIds.primitive}`;
 
 /** Each write is one committed transaction of the journal. */

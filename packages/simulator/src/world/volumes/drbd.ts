@@ -27,6 +27,8 @@ export interface Device extends DeviceState {
   discardsOnSplitBrain: boolean;
   /** When it will notice that the link is broken. */
   timeoutAt: number | undefined;
+  /** Routing rules keep it from connecting. */
+  isPortBlocked?: boolean;
   /** The last period in which its disk has not responded. */
   stall?: { readonly from: number; readonly until: number };
 }
@@ -222,7 +224,10 @@ export class Drbd {
     }
     if (!isLinked) return;
     if (all.every(({ connection }) => connection === 'Connected')) this.#exchange(one, other);
-    else if (all.some(({ connection }) => connection !== 'Connecting') || this.#connectAt === 0)
+    else if (
+      all.some(({ connection, isPortBlocked = false }) => connection !== 'Connecting' || isPortBlocked) ||
+      this.#connectAt === 0
+    )
       this.#connectAt = now() + between(CONNECT_MS.min, CONNECT_MS.max);
     else if (now() >= this.#connectAt) this.#handshake(one, other);
   }
@@ -302,6 +307,8 @@ export class Drbd {
         if (isOk && isPossible) next();
         else this.#disconnect(device, isOk ? 'Connecting' : 'StandAlone');
       });
+    if (source.role === 'Primary' && target.disk === 'Outdated' && target.backing?.isWithheld !== true)
+      this.#parts.log(target.machine, 'the primary could use this outdated copy');
     source.replication = 'WFBitMapS';
     target.replication = 'WFBitMapT';
     this.#isAwaitingSource = true;

@@ -18,6 +18,7 @@ import { volumeIds } from '../../plan/volumes.ts';
 import type { Procedure } from '../daemons/procedure.ts';
 import { ACTIVITY_LOG_WRITES, type BackingDisk, blankMetadata } from './backing-disk.ts';
 import {
+  acknowledgmentAttribute,
   attributeOf,
   copyAttribute,
   evidenceOf,
@@ -71,6 +72,9 @@ interface Observation extends VolumeFacts {
 const recordIn = ({ configuration }: Cib): Constraint | undefined =>
   configuration.constraints.find(({ id }) => id === soleCopyId(volumeIds.name));
 
+const ruleIdOf = (record: Constraint | undefined): string | undefined =>
+  record?.kind === 'location' ? record.rules[0]?.id : undefined;
+
 /** Lives for one boot of its machine, like the agent's files in `/run`. */
 export class VolumeAgent {
   readonly #parts: VolumeAgentParts;
@@ -81,6 +85,7 @@ export class VolumeAgent {
   #isResyncAllowed = false;
   #isPeerStale = false;
   #isAbandoned = false;
+  #acknowledged: string | undefined;
   #sharedPosition: number | undefined;
   #comparison: { isUndisturbed: boolean } | undefined;
   /** The ID of this node's copy, from the parameters of the latest operation. */
@@ -182,6 +187,7 @@ export class VolumeAgent {
       this.#isPeerStale = true;
     const facts = yield* this.#advance();
     if (facts === undefined) return;
+    if (this.#device?.isPortBlocked === true) yield* this.#locked(this.#unblockPortIfSafe());
     this.#isAbandoned = this.#parts.rules.mustAbandonDisk(facts);
     yield* this.#publish(facts);
   }
@@ -225,6 +231,7 @@ export class VolumeAgent {
     const { rules, cib, peer, machine } = this.#parts;
     const { role, disk, connection, replication, contents } = facts;
     const evidence = evidenceOf(contents);
+    if (rules.mayAcknowledgeClaim(facts)) this.#acknowledged = ruleIdOf(facts.record);
     const isJudged = connection !== 'Connected' && role !== 'Primary' && disk !== 'Diskless';
     if (replication === 'Established') this.#isResyncAllowed = this.#hasContinuedAlone = false;
     if (isJudged && disk === 'Consistent' && contents?.base !== undefined) this.#hasContinuedAlone = true;
@@ -235,15 +242,30 @@ export class VolumeAgent {
     this.#isResyncAllowed = verdict === 'connect';
     if (verdict === 'connect') this.#isUnproven = false;
     const isPeerServing = ['primary', 'connected'].includes(report?.state ?? '');
-    const judged = { ...known, verdict, isPeerServing, isUnproven: this.#isUnproven };
+    const judged = {
+      ...known,
+      verdict,
+      isPeerServing,
+      isPeerSilent: report === undefined,
+      isUnproven: this.#isUnproven,
+    };
     yield* this.#setCopyReport(ownReport(judged, evidence));
     return judged;
   }
 
   *#setCopyReport(report: string | null): Procedure<boolean> {
     const { cib, node, ask } = this.#parts;
-    if (attributeOf(cib(), node, copyAttribute) === report) return true;
-    return (yield* ask({ type: 'setAttributes', node, values: { [copyAttribute]: report } })).ok;
+    const values = { [acknowledgmentAttribute]: report && (this.#acknowledged ?? '-'), [copyAttribute]: report };
+    if (Object.entries(values).every(([name, value]) => attributeOf(cib(), node, name) === value)) return true;
+    return (yield* ask({ type: 'setAttributes', node, values })).ok;
+  }
+
+  *#unblockPortIfSafe(): Procedure {
+    const { cib, peer, rules } = this.#parts;
+    const facts = yield* this.#observe();
+    if (facts === undefined || this.#device === undefined) return;
+    const isUnacknowledged = attributeOf(cib(), peer, acknowledgmentAttribute) !== ruleIdOf(facts.record);
+    if (!rules.mustBlockPort({ ...facts, isUnacknowledged })) this.#device.isPortBlocked = false;
   }
 
   /** Compares the saved activity logs' extents, and overwrites a peer that lacks any of their writes. */
@@ -444,6 +466,8 @@ export class VolumeAgent {
     if (this.#sharedPosition !== undefined && peerDisk !== 'UpToDate' && backing !== undefined)
       savedLogs.push(backing.lastWrite);
     this.#sharedPosition = undefined;
+    if (!this.isStrict && this.#device !== undefined && this.#device.connection !== 'Connected')
+      this.#device.isPortBlocked = true;
     return true;
   }
 

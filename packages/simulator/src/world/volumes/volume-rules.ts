@@ -32,6 +32,10 @@ export interface VolumeFacts extends Readonly<DeviceState> {
   readonly isWithheld?: boolean;
   /** The peer reports that it is the primary, or has not noticed the disconnect yet. */
   readonly isPeerServing?: boolean;
+  /** The peer has no report, because its daemon or its instance is down. */
+  readonly isPeerSilent?: boolean;
+  /** The peer has not reported that it is ready to connect under the current record. */
+  readonly isUnacknowledged?: boolean;
   /** The volume requires two copies. */
   readonly isStrict?: boolean;
   /** The disk has not responded for longer than the limit, while the peer's has. */
@@ -114,6 +118,14 @@ export class VolumeRules {
     return !mustConfirmPeer(facts) && isPeerCurrent(facts) && (disk === 'UpToDate' || role === 'Primary');
   }
 
+  mayAcknowledgeClaim({ holder, disk, isWithheld = false }: VolumeFacts): boolean {
+    return holder === 'peer' && (isWithheld || disk === 'Inconsistent' || disk === 'Diskless');
+  }
+
+  mustBlockPort({ role, holder, connection, isStrict = false, isUnacknowledged = false }: VolumeFacts): boolean {
+    return role === 'Primary' && holder === 'self' && !isStrict && isUnacknowledged && connection !== 'Connected';
+  }
+
   /** What the monitor does next. */
   chooseStep(facts: VolumeFacts): VolumeStep | undefined {
     if (this.mayRelease(facts)) return 'release';
@@ -146,6 +158,7 @@ export class VolumeRules {
     const mustWithhold = holder === 'peer' && !isStrict && isPeerServing;
     if (isWithheld && connection !== 'Connected' && !mustWithhold) return 'restore';
     if (disk === 'Outdated' && !isWithheld && verdict === 'connect' && mustWithhold) return 'withhold';
+    if (holder === 'peer' && !isStrict && disk === 'Outdated' && facts.isPeerSilent === true) return undefined;
     if (connection !== 'StandAlone' || verdict !== 'connect') return undefined;
     return holder === 'peer' ? 'connect_discarding' : 'connect';
   }
