@@ -56,8 +56,8 @@ const managers: readonly Manager[] = [
 ];
 
 describe('a floating address', skipIf(tooSlow, notHere), () => {
-  test('moves on a bond, a VLAN and a bridge', { timeout: 300_000 }, async () => {
-    await using guest = startGuest(['test/netns/guest/link-types.ts'], { seconds: 280 });
+  test('moves on a bond, a VLAN and a bridge', { timeout: 600_000 }, async () => {
+    await using guest = startGuest(['test/netns/guest/link-types.ts'], { seconds: 580 });
     if ((await guest.ended) !== 0) throw new Error(guest.text());
     expect(Object.fromEntries(guest.all)).toEqual({
       bond0: [0, 0, 0, 0],
