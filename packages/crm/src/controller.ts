@@ -121,6 +121,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       options,
       context: this.#context,
       isDc: () => this.#loop.dcName === options.self,
+      members: () => this.#agreement.view?.members ?? [],
     });
     this.#migrations = new UnfencedMigrations(options, this.#context);
     this.#dc = new DcTransitions(options, this.#context, this.#grace, this.#migrations);

@@ -38,8 +38,14 @@ export class Bus {
   /** The number of each node's last view. */
   readonly #came = new Map<string, number>();
 
-  /** Starts a node, optionally with a saved CIB. */
-  add(
+  /** Starts a node that runs nothing, optionally with a saved CIB. */
+  add(...[name, ...rest]: Parameters<Bus['addProbing']>): void {
+    this.addProbing(name, ...rest);
+    this.give(name, { type: 'lrmReady', history: [] });
+  }
+
+  /** Starts a node that has yet to find out what it runs. */
+  addProbing(
     name: string,
     saved?: { readonly state: ReplicaState; readonly lineage: number },
     options: Partial<CrmOptions> = {},
@@ -59,7 +65,6 @@ export class Bus {
     });
     this.nodes.set(name, { name, incarnation: this.#incarnation, controller, effects: [] });
     this.#came.delete(name);
-    this.give(name, { type: 'lrmReady', history: [] });
   }
 
   node(name: string): Node {

@@ -29,6 +29,12 @@ export const defaultGraceMs = optionValue(clusterOptions['fencing-grace'], undef
  */
 export const rejoinMaxMs = 2000;
 
+/**
+ * How long a node may take to rejoin if its restarted daemon is in the membership, and is still probing its resources. That takes
+ * seconds for fifty services on a busy machine, and one probe may use up its default timeout of 20 s.
+ */
+export const probingMaxMs = 60_000;
+
 /** What the default grace period leaves of the shortest recommended watchdog timeout, 5 s. */
 const stopTimeMinMs = 1750;
 

@@ -12,6 +12,7 @@ import {
   clusterRecoveryClass,
   diff,
   fencingGraceMs,
+  probingMaxMs,
   recoveryClasses,
   withDefaultGrace,
   withDefaultSelfHealing,
@@ -102,7 +103,8 @@ export class PlanningReadiness {
     const joining = view.members.filter(({ name, incarnation }) => !isJoined(cib, name, incarnation));
     // Other members that join late are covered by their grace periods. The DC keeps none for itself, and would fence itself.
     const isSelfJoining = joining.some(({ name }) => name === this.#options.self);
-    const joinTimeoutMs = Math.max(joinWaitMs, isSelfJoining ? fencingGraceMs(cib.configuration) : 0);
+    const graceMs = isSelfJoining ? fencingGraceMs(cib.configuration) : 0;
+    const joinTimeoutMs = Math.max(joinWaitMs, graceMs, graceMs > 0 && quorum === 'held' ? probingMaxMs : 0);
     const joinMs = joinTimeoutMs - elapsed(view.agreedAt, now);
     if (joining.length > 0 && joinMs > 0) {
       const names = joining.map(({ name }) => name).join(', ');

@@ -8,6 +8,9 @@
  *
  * A node whose heartbeats resume shortly before the time is up gets `rejoinMaxMs` from then on, so that the outage alone
  * has to fit into the period. That happens once: the period ends if the heartbeats stop again.
+ *
+ * A restarted daemon rejoins only after it has probed its resources. While it is in the view, its period lasts `probingMaxMs`, so that
+ * the number of resources does not decide whether the node is fenced.
  */
 import {
   type Cib,
@@ -15,16 +18,17 @@ import {
   fencingGraceMs,
   machineName,
   type NodeState,
+  probingMaxMs,
   quorumWaitMaxMs,
   rejoinMaxMs,
   reportedWatchdogMs,
   watchdogTimeoutMs,
 } from '@systole/cib';
 import { elapsed, type Instant, later } from '@systole/kernel';
-import type { CrmOptions } from '../contract/contract.ts';
+import type { CrmOptions, ViewMember } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
 import { report } from '../contract/reports.ts';
-import { isLost, nodeState, transientAttributes } from '../status/node-state.ts';
+import { isKnownRun, isLost, nodeState, transientAttributes } from '../status/node-state.ts';
 import { type Instance, type Permits, StartPermits } from './start-permits.ts';
 
 /** This timer needs no handler, because deadlines are checked at the end of every step. */
@@ -62,6 +66,8 @@ export interface FencingGraceParts {
   readonly options: Pick<CrmOptions, 'self' | 'watchdogMs'>;
   readonly context: CrmContext;
   readonly isDc: () => boolean;
+  /** The members of the current view. */
+  readonly members: () => readonly ViewMember[];
 }
 
 export class FencingGrace {
@@ -96,7 +102,15 @@ export class FencingGrace {
     );
   }
 
-  #deadline({ node, since, until }: GracePeriod): Instant {
+  #deadline(period: GracePeriod): Instant {
+    const { members, context } = this.#parts;
+    const isProbing = members().some(
+      ({ name, incarnation }) => name === period.node && !isKnownRun(context.cib(), name, incarnation),
+    );
+    return Math.max(this.#returnDeadline(period), later(period.since, isProbing ? probingMaxMs : 0)) as Instant;
+  }
+
+  #returnDeadline({ node, since, until }: GracePeriod): Instant {
     const heardSince = this.#heardSince.get(node);
     if (heardSince === undefined || heardSince < since || heardSince > until) return until;
     return Math.max(until, later(heardSince, rejoinMaxMs)) as Instant;
@@ -127,9 +141,11 @@ export class FencingGrace {
     if (this.#absences.size === 0 && this.#voteLostAt === undefined) return undefined;
     if (context.ignoresQuorum() || context.isSuperseded()) return undefined;
     if (status.nodes.some((state) => transientAttributes(state).has('shutdown'))) return undefined;
-    const waits = this.periods
-      .filter(({ isRemote }) => !isRemote)
-      .map(({ node, since, until }) => ({ since, until, reason: `${node} may only be paused` }));
+    const waits = [...this.#absences.values()].flatMap(({ period }) =>
+      period === undefined || period.isRemote
+        ? []
+        : { since: period.since, until: this.#returnDeadline(period), reason: `${period.node} may only be paused` },
+    );
     const since = this.#voteLostAt;
     if (since !== undefined)
       waits.push({ since, until: later(since, fencingGraceMs(configuration)), reason: 'quorum may return' });
