@@ -46,7 +46,7 @@ describe(
       (await output('n1', 'systemctl start shop; systemctl is-active shop || :; systemctl stop shop')) === 'active';
 
     const isControlled = async (node: string): Promise<boolean> =>
-      (await output(node, 'systemctl show -p Before shop')).includes('systoled.service');
+      (await output(node, 'systemctl show -p Before shop')).includes('systole.slice');
 
     beforeAll(async () => {
       cluster = await SystemdCluster.open(await buildDebianPackage());

@@ -149,7 +149,7 @@ async function unitCases(): Promise<void> {
   );
   found('while it runs under us', {
     restart: await show('lab@3', 'Restart'),
-    before: (await show('lab@3', 'Before')).includes('systoled.service'),
+    before: (await show('lab@3', 'Before')).includes('systole.slice'),
     description: await show('lab@3', 'Description'),
     dropIn: existsSync('/run/systemd/system/lab@3.service.d/50-systole.conf'),
   });

@@ -19,13 +19,15 @@ const [loose, kept] = [instances('loose'), instances('kept')];
 
 const server = '[Service]\nRestart=always\nExecStart=/bin/sleep infinity\n';
 const logsStop = (name: string): string => `${server}ExecStop=/bin/sh -c 'sleep 0.3; echo ${name} >>/run/stops'\n`;
+const waitFor = (file: string): string => `/bin/sh -c 'until [ -e /run/${file} ]; do sleep 0.1; done'`;
 const units: Readonly<Record<string, string>> = {
   'loose@.service': server,
   'kept@.service': server,
   'edited.service': server,
   // systemd keeps a unit in memory while an active one refers to it.
   'keeper.service': `[Unit]\nAfter=${kept.join(' ')} edited.service\n${server}`,
-  'systoled.service': `${server}ExecStop=/bin/sh -c 'until [ -e /run/daemon-done ]; do sleep 0.1; done'\n`,
+  'systoled.service': `${server}Slice=systole.slice\nExecStop=${waitFor('daemon-done')}\n`,
+  'slow.service': `${server}ExecStartPre=${waitFor('slow-ready')}\n`,
   'whole.service': `[Unit]\nWants=part.service\n${logsStop('whole')}`,
   'part.service': `[Unit]\nPartOf=whole.service\nAfter=whole.service\n${logsStop('part')}`,
   'app.service': `[Unit]\nRequires=whole.service\nAfter=part.service\n${logsStop('app')}`,
@@ -121,12 +123,26 @@ async function shutdownCases(): Promise<void> {
   await must('start', ['whole.service']);
   await run(['systemctl', 'start', 'app', 'systoled']);
   await run(['systemctl', 'stop', '--no-block', 'systoled']);
-  found('while the daemon is being stopped: stop, order, stop of a stopped unit', [
+  found('while the daemon is being stopped: start, stop', [
+    (await act('start', 'kept@0.service')).code,
+    (await act('stop', 'kept@0.service')).code,
+  ]);
+  await run(['systemctl', 'stop', '--no-block', 'systole.slice']);
+  found('while its slice is being stopped too: stop, order, stop of a stopped unit', [
     (await act('stop', 'whole.service')).code,
     readFileSync('/run/stops', 'utf8'),
     (await act('stop', 'kept@0.service')).code,
   ]);
   writeFileSync('/run/daemon-done', '');
+  await until('the slice has stopped', async () => (await show('systole.slice', 'ActiveState')) === 'inactive');
+
+  await run(['systemctl', 'start', 'systole.slice']);
+  const starting = must('start', ['slow.service']);
+  await until('it is starting', async () => (await show('slow', 'ActiveState')) === 'activating');
+  await run(['systemctl', 'start', 'systoled']);
+  found('while a unit is starting: the state of a daemon that starts', await show('systoled', 'ActiveState'));
+  writeFileSync('/run/slow-ready', '');
+  await starting;
 }
 
 async function monitorCases(): Promise<void> {

@@ -13,14 +13,14 @@ import { has, isStartedByCluster } from './markers.ts';
 import { readIfPresent, writeWhole } from './files.ts';
 import { jobProblem, type Operation } from './operation.ts';
 import { ownSettings } from './own-settings.ts';
-import { daemonUnits, expiryStatuses, needsMoreTime, restartSetting } from './rules.ts';
+import { daemonSlice, expiryStatuses, needsMoreTime, restartSetting } from './rules.ts';
 import { awaitsRestart, isService, type Unit } from './unit.ts';
 
 const dropIns = ['order', 'restart', 'startTimeout', 'stopTimeout'] as const;
 
 const orderText = (unit: Unit): string => `[Unit]
 Description=Cluster Controlled ${unit.name.replace(/\.\w+$/u, '')}
-Before=${daemonUnits.join(' ')}
+Before=${daemonSlice}
 StartLimitIntervalSec=0
 ${isService(unit) ? '\n[Service]\nRestart=no\n' : ''}`;
 

@@ -108,8 +108,13 @@ export function selectWorkers(
   return processes.filter(({ session }) => own.has(session));
 }
 
-/** The drop-ins order a unit before these, so that a system shutdown leaves its stop to the cluster. */
-export const daemonUnits: readonly string[] = ['systoled.service', 'systole-remote.service'];
+/**
+ * The drop-ins order a unit before the daemons' slice, so that a system shutdown leaves its stop to the cluster. An order before the
+ * daemons themselves would also make their stop block the unit's start, and any job of the unit block their restart after a crash.
+ */
+export const daemonSlice = 'systole.slice';
+
+export const daemonUnits: readonly string[] = [daemonSlice, 'systoled.service', 'systole-remote.service'];
 
 export interface Job {
   readonly unit: string;
@@ -118,8 +123,8 @@ export interface Job {
 }
 
 /**
- * The units of a service whose stop jobs must be released from systemd's ordering now. While the daemon is being stopped, they wait
- * for it, and it waits for them. Each still waits for the other units that systemd would stop first. In a system shutdown, one of
+ * The units of a service whose stop jobs must be released from systemd's ordering now. While the daemon is being stopped, they may
+ * wait for it, and it waits for them. Each still waits for the other units that systemd would stop first. In a system shutdown, one of
  * those may wait for the daemon too, so after `isOverdue` only the order within the service is kept.
  */
 export function stopsToRelease(
