@@ -61,8 +61,6 @@ function underSystole(cluster: SystemdCluster, kind: Kind, profile: string): Man
   return {
     start: async () => {
       await cluster.form(profile);
-      // Otherwise a process would wait for further nodes until the join token expires.
-      await cluster.sh('n1', 'if pgrep -f "serve-[t]oken"; then systole cluster token --revoke; fi');
     },
     // `service add` takes seconds, so the other services are copies of the first one's configuration.
     run: async (services, hasChecks) => {

@@ -1,26 +1,29 @@
 /**
- * The inviting node's side of join tokens: a background process that serves all tokens on one port, and exits with the last.
+ * The inviting node's side of join tokens. All tokens on one port share a server, which `token-listener.ts` starts for a connection.
  * It gives the cluster key to the first client of a single-use token, and to each client of the token of `cluster init`. For an
  * invitation, it adds one machine after another (`enrollment.ts`).
  *
- * A command leaves a new token in a private file. The process takes it from there, and keeps the secret only in memory. The
+ * A command leaves a new token in a private file. The server takes it from there, and the secret then stays in memory. The
  * token is valid while its marker file exists, until it expires or the cluster key changes.
  */
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import type { Socket } from 'node:net';
 import { basename, dirname, join, resolve } from 'node:path';
 import process from 'node:process';
 import { text as readAll } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createServer, type TLSSocket } from 'node:tls';
-import { ignoringCodes, SystoleError } from '@systole/kernel';
+import { ignoringCodes, isJson, SystoleError } from '@systole/kernel';
 import { connectionTimeoutMs, firstUnprivilegedPort, idOf, type Invitation, tlsOptions } from './invitation.ts';
+import { listenerDescriptor, startListener, stateDescriptor, wake, wakeOnConnection } from './token-listener.ts';
 
-/** How often the background process looks for new and revoked tokens. */
+/** How often a running server looks for new and revoked tokens. */
 const checkMs = 200;
-/** How long a running process may take to accept a new token, on a busy machine. */
-const handoverMs = 5000;
+/** A server exits after this many checks without a connection. Between two checks, it accepts those that are waiting. */
+const idleChecks = 2;
+/** How long a server may take to start and to accept a new token, on a busy machine. */
+const handoverMs = 15_000;
 /** How long an invitation lasts after it was on a command line: long enough to run that command on the other machines. */
 export const exposedLifetimeMs = 15 * 60_000;
 
@@ -34,12 +37,15 @@ export interface Offer extends Invitation {
   readonly key: string;
 }
 
-interface Place {
+/** What one run of the server passes to the next. */
+export interface ServerState {
   readonly nodeFile: string;
   readonly port: number;
-  /** Absent: all addresses. */
-  readonly host?: string;
+  readonly offers: readonly Offer[];
 }
+
+/** The content of a marker file. */
+type Marker = Pick<Invitation, 'host' | 'port' | 'expiresAt'>;
 
 const prefixOf = (nodeFile: string, port?: number): string =>
   `${nodeFile}.token-${port === undefined ? '' : `${port}-`}`;
@@ -57,14 +63,18 @@ const textOf = (path: string): string | undefined => ignoringCodes(['ENOENT'], (
 /** Revokes the tokens of this node, or only the invitations on a port. Returns the number of those that had not expired. */
 export async function revokeOffers(nodeFile: string, invitationPort?: number): Promise<number> {
   const markers = filesWith(prefixOf(nodeFile, invitationPort) + (invitationPort === undefined ? '' : 'invitation'));
-  const open = markers.filter((path) => Date.parse(textOf(path) ?? '') > Date.now());
+  const revoked = markers.flatMap((path) => {
+    const text = textOf(path) ?? '';
+    return isJson(text) ? [JSON.parse(text) as Marker] : [];
+  });
   for (const path of markers) rmSync(path, { force: true });
+  await Promise.all(revoked.map((marker) => wake(marker, handoverMs)));
   // The port is free when the command returns.
-  if (open.length > 0) await sleep(5 * checkMs);
-  return open.length;
+  if (revoked.length > 0) await sleep(5 * checkMs);
+  return revoked.filter(({ expiresAt }) => Date.parse(expiresAt) > Date.now()).length;
 }
 
-/** Leaves a token for the background process, and returns the file's path. */
+/** Leaves a token for the server, and returns the file's path. */
 export function leaveOffer(nodeFile: string, offer: Offer): string {
   const path = markerOf(nodeFile, offer);
   writeFileSync(`${path}.tmp`, JSON.stringify(offer), { mode: 0o600, flag: 'wx' });
@@ -73,17 +83,20 @@ export function leaveOffer(nodeFile: string, offer: Offer): string {
 }
 
 /** Serves one client of an invitation, and must not reject. It calls `onExposed` if other users could read the client's token. */
-type Admit = (socket: TLSSocket, onExposed: () => void) => Promise<void>;
+export type Admit = (socket: TLSSocket, onExposed: () => void) => Promise<void>;
 
-/** Resolves once it listens. `finished` resolves when no token is left. */
+/** Serves connections until there is none for a moment, or no token is left. Returns the tokens that are still valid. */
 export async function serveOffers(
-  { nodeFile, port, host }: Place,
+  { nodeFile, port, offers: earlier }: ServerState,
+  listener: { readonly fd: number } | { readonly port: number; readonly host: string },
   admit: Admit,
-): Promise<{ readonly finished: Promise<unknown> }> {
-  const offers = new Map<string, Offer>();
+  idleChecksMax = idleChecks,
+): Promise<readonly Offer[]> {
+  const offers = new Map(earlier.map((offer) => [idOf(offer), offer]));
   const keep = (offer: Offer): void => {
     offers.set(idOf(offer), offer);
-    writeFileSync(markerOf(nodeFile, offer), offer.expiresAt);
+    const marker: Marker = { host: offer.host, port, expiresAt: offer.expiresAt };
+    writeFileSync(markerOf(nodeFile, offer), JSON.stringify(marker));
   };
   const drop = (offer: Offer): void => {
     offers.delete(idOf(offer));
@@ -113,6 +126,8 @@ export async function serveOffers(
     return Buffer.from(offer.secret, 'hex');
   };
   let queue = Promise.resolve();
+  /** Counts the connections and the admissions. An admission may have to remove a machine that has disconnected. */
+  let busy = 0;
   const server = createServer({ ...tlsOptions, pskCallback, handshakeTimeout: connectionTimeoutMs }, (socket) => {
     socket.on('error', () => socket.destroy());
     const id = ids.get(socket);
@@ -124,10 +139,17 @@ export async function serveOffers(
       return;
     }
     // Only one procedure can run at a time.
-    queue = queue.then(() => (open(id) === undefined ? void socket.destroy() : admit(socket, () => shorten(id))));
+    busy += 1;
+    queue = queue
+      .then(() => (open(id) === undefined ? void socket.destroy() : admit(socket, () => shorten(id))))
+      .finally(() => (busy -= 1));
   });
   server.on('tlsClientError', (_, socket) => socket.destroy());
-  await once(server.listen(port, host), 'listening');
+  server.on('connection', (socket: Socket) => {
+    busy += 1;
+    socket.on('close', () => (busy -= 1));
+    refresh();
+  });
 
   const refresh = (): void => {
     const waiting = ignoringCodes(['ENOENT'], () => filesWith(prefixOf(nodeFile, port))) ?? [];
@@ -137,54 +159,54 @@ export async function serveOffers(
       rmSync(path, { force: true });
     }
     for (const offer of offers.values()) if (!isValid(offer)) drop(offer);
-    if (offers.size > 0) return;
-    clearInterval(check);
-    server.close();
   };
-  const finished = once(server, 'close');
-  const check = setInterval(refresh, checkMs);
+  await once(server.listen(listener), 'listening');
   refresh();
-  return { finished };
+  for (let idle = 0; offers.size > 0 && idle < idleChecksMax; idle = busy > 0 ? 0 : idle + 1) {
+    await sleep(checkMs);
+    refresh();
+  }
+  await once(server.close(), 'close');
+  await queue;
+  return [...offers.values()];
 }
 
-/** The hidden command `cluster serve-token`. It prints one line: empty when it listens, or else the error. */
+/** The hidden command `cluster serve-token`. It reads the state, and prints the next one unless no token is left. */
 export async function serveFromInput(admit: Admit): Promise<void> {
-  const place = JSON.parse(await readAll(process.stdin)) as Place;
-  const served = await serveOffers(place, admit).catch((error: unknown) => error as Error);
-  process.stdout.write(served instanceof Error ? `${served.message}\n` : '\n');
-  if (!(served instanceof Error)) await served.finished;
+  const state = JSON.parse(await readAll(process.stdin)) as ServerState;
+  await wakeOnConnection();
+  const offers = await serveOffers(state, { fd: listenerDescriptor }, admit);
+  if (offers.length > 0) writeFileSync(stateDescriptor, JSON.stringify({ ...state, offers }));
 }
 
-/** Makes a token valid: starts the background process, unless it already has the port. */
+/** Makes a token valid: starts a listener, unless one already has the port. */
 export async function startOffer(file: string, offer: Offer): Promise<void> {
   const nodeFile = resolve(file);
   const left = leaveOffer(nodeFile, offer);
+  const state: ServerState = { nodeFile, port: offer.port, offers: [] };
+  const server = [process.execPath, '--', process.argv[1] ?? '', '--config', nodeFile, 'cluster', 'serve-token'];
+  // Over Corosync, the token has this machine's name, which may resolve to a loopback address here.
+  const address = { port: offer.port, ...(offer.isOverCorosync !== true && { host: offer.host }) };
+  const listen = (): Promise<NodeJS.ErrnoException | undefined> =>
+    startListener(address, server, JSON.stringify(state)).then(
+      () => undefined,
+      (error: unknown) => error as Error,
+    );
   try {
-    // Over Corosync, the token has this machine's name, which may resolve to a loopback address here.
-    const problem = await startServer({
-      nodeFile,
-      port: offer.port,
-      ...(offer.isOverCorosync !== true && { host: offer.host }),
-    });
-    const isTaken = problem.includes('EADDRINUSE');
-    for (let waitedMs = 0; isTaken && waitedMs < handoverMs && existsSync(left); waitedMs += checkMs)
+    const endMs = performance.now() + handoverMs;
+    let error = await listen();
+    const isTaken = (): boolean => error?.code === 'EADDRINUSE';
+    if (isTaken()) await wake(offer, handoverMs);
+    while (existsSync(left) && (error === undefined || isTaken()) && performance.now() < endMs) {
       await sleep(checkMs);
+      // The listener that had the port exits if it has no valid token.
+      if (isTaken() && existsSync(left)) error = await listen();
+    }
     if (!existsSync(left)) return;
-    const advice = isTaken ? '; choose another with --port' : '';
+    const problem = error?.message ?? 'the background process has not started';
+    const advice = isTaken() ? '; choose another with --port' : '';
     throw new SystoleError('failed', `cannot listen on TCP port ${offer.port}: ${problem}${advice}`);
   } finally {
     rmSync(left, { force: true });
   }
-}
-
-/** Returns the error, or an empty text once the process listens. */
-async function startServer(place: Place): Promise<string> {
-  const args = ['--', process.argv[1] ?? '', '--config', place.nodeFile, 'cluster', 'serve-token'];
-  const child = spawn(process.execPath, args, { detached: true, stdio: ['pipe', 'pipe', 'ignore'] });
-  child.stdin.on('error', () => undefined); // an early exit is reported below
-  child.stdin.end(JSON.stringify(place));
-  const [first] = (await Promise.race([once(child.stdout, 'data'), once(child, 'close')])) as readonly unknown[];
-  child.stdout.destroy();
-  child.unref();
-  return first instanceof Buffer ? first.toString().trim() : 'the background process has exited';
 }

@@ -12,6 +12,10 @@ import { freePort } from './free-port.ts';
 
 const program = fileURLToPath(new URL('../../../bin/systole.js', import.meta.url));
 
+/** The names of the processes that have a directory on their command line. */
+const programsOf = (directory: string): readonly string[] =>
+  spawnSync('pgrep', ['--list-name', '--full', directory], { encoding: 'utf8' }).stdout.match(/(?<= ).+/gu) ?? [];
+
 test(
   'a join token gives a node the same key and network settings, and a second join is refused',
   { timeout: 120_000 },
@@ -34,6 +38,8 @@ test(
     try {
       const made = systole('n1', `--format=json cluster init --name harbour --nodes n1,n2 --two-node --port ${port}`);
       const { token } = JSON.parse(made.stdout) as { readonly token: string };
+      // No Node.js process waits for a connection.
+      await expect.poll(() => programsOf(directory), { timeout: 60_000 }).toEqual(['sh']);
       expect(systole('n2', `cluster join ${token}`).status).toBe(0);
       expect(fileOf('n2', 'key')).toBe(fileOf('n1', 'key'));
       const [first, second] = ['n1', 'n2'].map(
@@ -57,6 +63,7 @@ test(
       for (const [index, one] of tokens.entries())
         expect(systole(`n${3 + index}`, `cluster join ${one}`)).toMatchObject({ status: 0 });
       expect(systole('n1', 'cluster token --revoke').stdout).toContain('revoked 1 token');
+      await expect.poll(() => programsOf(directory), { timeout: 60_000 }).toEqual([]);
       expect(systole('n6', `cluster join ${token}`).stderr).toContain('revoked');
       expect(fileOf('n4', 'key')).toBe(fileOf('n1', 'key'));
       expect(fileOf('n3', 'systole.yaml.member')).toBe(joiningNote);

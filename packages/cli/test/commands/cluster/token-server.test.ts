@@ -17,6 +17,7 @@ import {
 } from '../../../src/commands/cluster/invitation.ts';
 import { newKey } from '../../../src/commands/cluster/key-file.ts';
 import {
+  type Admit,
   exposedLifetimeMs,
   leaveOffer,
   revokeOffers,
@@ -38,11 +39,13 @@ async function inviter(lifetimeMs = hour) {
     return invitation;
   };
   const [first, second, invitation] = [offer('for the first'), offer('for the second'), offer()];
-  const { finished } = await serveOffers({ nodeFile, port, host: '127.0.0.1' }, (socket, onExposed) => {
+  const admit: Admit = (socket, onExposed) => {
     onExposed();
     socket.end('admitted');
     return Promise.resolve();
-  });
+  };
+  const finished = serveOffers({ nodeFile, port, offers: [] }, { port, host: '127.0.0.1' }, admit, Infinity);
+  await expect.poll(() => readdirSync(directory).filter((name) => name.endsWith('.new'))).toEqual([]);
   onTestFinished(async () => {
     vi.useRealTimers();
     vi.restoreAllMocks();
