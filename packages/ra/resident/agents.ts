@@ -3,6 +3,7 @@ import type { ResidentAgent, ResidentName } from '../src/resident.ts';
 
 const modules: Readonly<Record<ResidentName, () => Promise<{ readonly agent: ResidentAgent }>>> = {
   'check-nfs': () => import('../agents/check/nfs-check.ts'),
+  command: () => import('../agents/command/agent.ts'),
   'health-check': () => import('../agents/check/resource-check.ts'),
   'init-script': () => import('../drivers/systemd/init-script.ts'),
   'systemd-unit': () => import('../drivers/systemd/agent.ts'),

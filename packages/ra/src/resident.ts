@@ -56,6 +56,7 @@ interface ResidentProgram {
 /** `../resident/agents.ts` has the function for each name. */
 export const residentPrograms = {
   'check-nfs': { program: 'checks/bin/check-nfs' },
+  command: { program: 'agents/command/command', actions: ['start', 'monitor'] },
   'health-check': { program: 'drivers/health-check' },
   'init-script': { program: 'drivers/init-script' },
   'systemd-unit': { program: 'drivers/systemd-unit' },
