@@ -18,6 +18,8 @@ const marks = { once: 'systole-once1.', enrolling: 'systole-join1.', initial: TO
 /** Pre-shared keys are bound to SHA-256, so the default cipher with SHA-384 cannot be used. */
 export const tlsOptions = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const;
 export const connectionTimeoutMs = 10_000;
+/** How long a busy node may take to start its server, which it does for a connection. */
+export const serverStartMs = 60_000;
 
 /** Only root can connect from a lower port. */
 export const firstUnprivilegedPort = 1024;
@@ -109,7 +111,7 @@ async function connectAsRoot({ host, port }: Invitation, signal: AbortSignal): P
 
 /** Connects to the inviting node. Both sides prove that they know the secret. */
 export async function dial(invitation: Invitation): Promise<TLSSocket> {
-  const signal = AbortSignal.timeout(connectionTimeoutMs);
+  let signal = AbortSignal.timeout(connectionTimeoutMs);
   let socket: TLSSocket | undefined;
   try {
     socket = connect({
@@ -118,6 +120,7 @@ export async function dial(invitation: Invitation): Promise<TLSSocket> {
       checkServerIdentity: () => undefined, // the pre-shared key authenticates the server
       pskCallback: () => ({ psk: Buffer.from(invitation.secret, 'hex'), identity: idOf(invitation) }),
     });
+    signal = AbortSignal.timeout(serverStartMs);
     await once(socket, 'secureConnect', { signal });
     if (socket.getPeerX509Certificate() === undefined) return socket;
     throw new Error('the server presented a certificate instead of proving that it knows the secret');

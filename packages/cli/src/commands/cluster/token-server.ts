@@ -15,15 +15,22 @@ import { text as readAll } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createServer, type TLSSocket } from 'node:tls';
 import { ignoringCodes, isJson, SystoleError } from '@systole/kernel';
-import { connectionTimeoutMs, firstUnprivilegedPort, idOf, type Invitation, tlsOptions } from './invitation.ts';
+import {
+  connectionTimeoutMs,
+  firstUnprivilegedPort,
+  idOf,
+  type Invitation,
+  serverStartMs,
+  tlsOptions,
+} from './invitation.ts';
 import { listenerDescriptor, startListener, stateDescriptor, wake, wakeOnConnection } from './token-listener.ts';
 
 /** How often a running server looks for new and revoked tokens. */
 const checkMs = 200;
 /** A server exits after this many checks without a connection. Between two checks, it accepts those that are waiting. */
 const idleChecks = 2;
-/** How long a server may take to start and to accept a new token, on a busy machine. */
-const handoverMs = 15_000;
+/** How long a listener without valid tokens may take to release its port. */
+const releaseMs = 5000;
 /** How long an invitation lasts after it was on a command line: long enough to run that command on the other machines. */
 export const exposedLifetimeMs = 15 * 60_000;
 
@@ -68,7 +75,7 @@ export async function revokeOffers(nodeFile: string, invitationPort?: number): P
     return isJson(text) ? [JSON.parse(text) as Marker] : [];
   });
   for (const path of markers) rmSync(path, { force: true });
-  await Promise.all(revoked.map((marker) => wake(marker, handoverMs)));
+  await Promise.all(revoked.map((marker) => wake(marker, serverStartMs)));
   // The port is free when the command returns.
   if (revoked.length > 0) await sleep(5 * checkMs);
   return revoked.filter(({ expiresAt }) => Date.parse(expiresAt) > Date.now()).length;
@@ -193,11 +200,12 @@ export async function startOffer(file: string, offer: Offer): Promise<void> {
       (error: unknown) => error as Error,
     );
   try {
-    const endMs = performance.now() + handoverMs;
     let error = await listen();
     const isTaken = (): boolean => error?.code === 'EADDRINUSE';
-    if (isTaken()) await wake(offer, handoverMs);
-    while (existsSync(left) && (error === undefined || isTaken()) && performance.now() < endMs) {
+    if (isTaken()) await wake(offer, serverStartMs);
+    const beganMs = performance.now();
+    const limitMs = (): number => (error === undefined ? serverStartMs : isTaken() ? releaseMs : 0);
+    while (existsSync(left) && performance.now() - beganMs < limitMs()) {
       await sleep(checkMs);
       // The listener that had the port exits if it has no valid token.
       if (isTaken() && existsSync(left)) error = await listen();
