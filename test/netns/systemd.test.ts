@@ -140,6 +140,7 @@ describe('with a real systemd', skipIf(reason), () => {
       'released: Restart of a stopped unit, of a running one, and after its stop': ['always', 'on-success', 'always'],
       'files that are left': [],
       'a unit with drop-ins and no marker: probe, same process, reloads': [{ code: 0, log: [] }, true, 0],
+      'a unit with a part that was killed: stop': 0,
       'while the daemon is being stopped: start, stop': [0, 0],
       'while its slice is being stopped too: stop, order, stop of a stopped unit': [0, 'app\npart\nwhole\n', 0],
       'while a unit is starting: the state of a daemon that starts': 'active',

@@ -18,6 +18,7 @@ export const unitFile = {
   pacemaker: '50-pacemaker.conf',
   /** The unit keeps its drop-ins while it is stopped. */
   prepared: 'systole-prepared',
+  /** Lists the unit's parts, one per line. */
   started: 'systole-started',
   /** The cluster has stopped this socket, timer or path. */
   suspended: 'systole-suspended',

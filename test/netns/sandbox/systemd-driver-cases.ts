@@ -2,7 +2,8 @@
  * Tests the driver for units as the resident process calls it: in one process, with one connection to systemd.
  * `systemd.test.ts` runs it in a sandbox with systemd as init. It prints each result as a JSON line.
  */
-import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { agent } from '../../../packages/ra/drivers/systemd/agent.ts';
 import { callAgent } from '../../../packages/ra/test/call-agent.ts';
 import { run, tryRun, until } from '../../lab/command.ts';
@@ -119,6 +120,21 @@ async function reloadCases(): Promise<void> {
   await must('stop', [one]);
 }
 
+async function killCases(): Promise<void> {
+  const script = fileURLToPath(new URL('../../../packages/ra/drivers/systemd-unit', import.meta.url));
+  const service = ['whole.service', 'part.service'];
+  await must('start', ['whole.service']);
+  await until('its part runs', async () => (await show('part', 'ActiveState')) === 'active');
+  const pids = await Promise.all(service.map((name) => show(name, 'MainPID')));
+  await run(['env', 'SYSTOLE_NODE=/bin/true', script, 'kill', 'whole.service']);
+  const isSuspended = (pid: string): boolean => /^State:\sT/mu.test(readFileSync(`/proc/${pid}/status`, 'utf8'));
+  await until('a kill suspends the unit and its part without Node.js', () => pids.every(isSuspended));
+  await must('kill', ['whole.service']);
+  await until('both are dead', () => pids.every((pid) => !existsSync(`/proc/${pid}`)));
+  found('a unit with a part that was killed: stop', (await act('stop', 'whole.service')).code);
+  rmSync('/run/stops', { force: true });
+}
+
 async function shutdownCases(): Promise<void> {
   await must('start', ['whole.service']);
   await run(['systemctl', 'start', 'app', 'systoled']);
@@ -184,6 +200,7 @@ try {
   await run(['systemctl', 'daemon-reload']);
   await run(['systemctl', 'start', 'keeper']);
   await reloadCases();
+  await killCases();
   await shutdownCases();
   await monitorCases();
   found('end', true);

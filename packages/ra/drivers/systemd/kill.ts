@@ -3,6 +3,7 @@
  * a socket, a container, or whatever a launcher has started.
  */
 import { constants } from 'node:os';
+import { recordedParts } from './markers.ts';
 import type { Operation } from './operation.ts';
 import { processesOf, signalAll } from './processes.ts';
 import { findFollowers, findParts, ownedUnits } from './relations.ts';
@@ -24,6 +25,10 @@ export async function kill(op: Operation, name: string): Promise<void> {
   else signalAll(processesOf(unit), 'SIGCONT');
   const { followers, triggered } = await findFollowers(op, unit);
   refuseStarts(op, namesOf([...ownedUnits(unit, await findParts(op, unit)), ...triggered]));
-  await Promise.all(followers.filter(isKillable).map((one) => killProcesses(op, one)));
+  const killable = followers.filter(isKillable);
+  await Promise.all(killable.map((one) => killProcesses(op, one)));
+  // The script has suspended the recorded parts too.
+  const spared = recordedParts(name).filter((part) => !namesOf(killable).includes(part));
+  signalAll((await op.units(spared)).flatMap(processesOf), 'SIGCONT');
   await Promise.all(namesOf([unit, ...triggered]).map((one) => op.queueStop(one)));
 }

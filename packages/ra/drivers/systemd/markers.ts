@@ -1,7 +1,7 @@
-/** Reads what the cluster has done with the units of this machine. */
+/** Records and reads what the cluster has done with the units of this machine. */
 import { existsSync } from 'node:fs';
 import { isStartedAccordingTo, pathOf, runtimeUnits, type UnitFile } from '../../src/unit-files.ts';
-import { subdirectories } from './files.ts';
+import { readIfPresent, subdirectories, writeWhole } from './files.ts';
 
 export const has = (unit: string, file: UnitFile): boolean => existsSync(pathOf(unit, file));
 
@@ -11,3 +11,12 @@ export const preparedUnits = (): readonly string[] =>
   subdirectories(runtimeUnits)
     .map((directory) => directory.replace(/\.d$/u, ''))
     .filter((unit) => has(unit, 'prepared'));
+
+/** The parts of a started unit, for when systemd may not respond. The script `systemd-unit` reads them too. */
+export const recordedParts = (unit: string): readonly string[] =>
+  readIfPresent(pathOf(unit, 'started'))?.match(/.+/gu) ?? [];
+
+export function recordParts(unit: string, parts: readonly string[]): void {
+  if (parts.length > 0 && has(unit, 'started') && recordedParts(unit).join() !== parts.join())
+    writeWhole(pathOf(unit, 'started'), `${parts.join('\n')}\n`);
+}

@@ -1,6 +1,6 @@
 /** Monitors and probes a unit. A dead part fails a launcher, and only degrades a unit that has a process of its own. */
 import { exitCode } from '@systole/kernel';
-import { isStartedByCluster } from './markers.ts';
+import { isStartedByCluster, recordParts } from './markers.ts';
 import { completeDropIns, isBetweenRuns, markActive } from './drop-ins.ts';
 import { explainExternalStart, externalStart } from './external-start.ts';
 import { explainExit } from './failure-causes.ts';
@@ -8,7 +8,7 @@ import { checkParts, hasCrashed, isLooping, settle } from './health.ts';
 import { NoResponse, type Operation } from './operation.ts';
 import { describeProcesses } from './processes.ts';
 import { findParts, findTriggered, ownedUnits } from './relations.ts';
-import { isDown, isLauncher, isService, isUp, onlyLaunches, type Unit } from './unit.ts';
+import { isDown, isLauncher, isService, isUp, namesOf, onlyLaunches, type Unit } from './unit.ts';
 import { hasStartRecord, hasWorkers, recordFoundStart } from './workers.ts';
 
 async function explainDeadPart(op: Operation, part: Unit): Promise<void> {
@@ -18,6 +18,7 @@ async function explainDeadPart(op: Operation, part: Unit): Promise<void> {
 async function monitorUp(op: Operation, unit: Unit, parts: readonly Unit[]): Promise<number> {
   await recordFoundStart(op, unit);
   await completeDropIns(op, unit.name, ownedUnits(unit, parts));
+  op.attempt(`record the parts of ${unit.name}`, () => recordParts(unit.name, namesOf(parts)));
   if (await isLooping(op, unit)) return exitCode.generic;
   const { running, dead } = await checkParts(op, unit, parts, false);
   if (dead !== undefined && isLauncher(unit)) {

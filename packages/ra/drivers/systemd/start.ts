@@ -1,6 +1,6 @@
 /** Starts a unit, and verifies that its parts have started too. */
 import { exitCode } from '@systole/kernel';
-import { has } from './markers.ts';
+import { has, recordParts } from './markers.ts';
 import { remove, takeOver } from './drop-ins.ts';
 import { explainFailedStart, jobFailure } from './failure-causes.ts';
 import { checkParts, settle } from './health.ts';
@@ -36,6 +36,7 @@ export async function start(op: Operation, name: string): Promise<number> {
     op.reason = `cannot install the cluster's drop-in for ${name}: ${refusal}`;
     return exitCode.generic;
   }
+  op.attempt(`record the parts of ${name}`, () => recordParts(name, namesOf(parts)));
   allowStarts(namesOf([before, ...parts, ...triggered]));
   await resumeTriggers(op, before);
   const outcome = await op.runJob('StartUnit', name);
