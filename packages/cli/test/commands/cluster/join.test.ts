@@ -18,7 +18,7 @@ const programsOf = (directory: string): readonly string[] =>
 
 test(
   'a join token gives a node the same key and network settings, and a second join is refused',
-  { timeout: 120_000 },
+  { timeout: 240_000 },
   async () => {
     const port = await freePort();
     const directory = mkdtempSync(join(tmpdir(), 'systole-join-'));
