@@ -7,6 +7,7 @@ import { tryRun } from '../../../test/lab/command.ts';
 import { ownPlaces } from '../../../test/support/executor.ts';
 import { needs, skipIf } from '../../../test/support/needs.ts';
 import { runCommand } from '../../../test/support/run-command.ts';
+import { agent } from '../agents/command/agent.ts';
 import {
   type AgentCommand,
   agentCommand,
@@ -15,6 +16,7 @@ import {
   type OperationContext,
   operationResult,
 } from '../src/index.ts';
+import { callAgent } from '../test/call-agent.ts';
 
 let work = '';
 const located = { kind: 'ocf', path: join(ownPlaces().own, 'command/command') } as const;
@@ -174,4 +176,12 @@ test('kill ends the command and its detached descendants, without a graceful shu
   expect((await act('kill')).exitCode).toBe(0);
   await expect.poll(async () => (await act('monitor')).exitCode, patiently).toBe(7);
   expect(log()).not.toContain('graceful');
+});
+
+test('called as the daemon does, it starts the command, and monitors it without a program', async () => {
+  const { environment } = agentCommand(context('start', { command: 'exec sleep 60' }), located, places());
+  const monitor = () => callAgent(agent, { args: ['monitor'], environment, run: () => expect.unreachable() });
+  expect(await monitor()).toMatchObject({ code: 7 });
+  expect(await callAgent(agent, { args: ['start'], environment })).toMatchObject({ code: 0 });
+  expect(await monitor()).toMatchObject({ code: 0 });
 });
