@@ -15,18 +15,15 @@ export interface Engine extends Pick<typeof pe, 'applyTransition' | 'inject'> {
 
 export const currentEngine: Engine = pe;
 
-/** The commit of release 0.7.0. */
-export const releasedEngine = '58dbb12c';
+/** The commit of release 0.8.0. */
+export const releasedEngine = 'b78b0953';
 
-/** The engine gets its own versions of the packages that it imports, and this checkout's third-party modules. */
+/** The engine gets its own versions of the packages and libraries that it imports. */
 const extract = `
-git -C "$1" archive --output "$3/source.tar" "$2" packages/pe packages/cib packages/kernel
+git -C "$1" archive --output "$3/source.tar" "$2" package.json package-lock.json packages
 cd "$3"
 tar -xf source.tar
-ln -s "$1/node_modules" node_modules
-ln -s "$1/packages/cib/node_modules" packages/cib/node_modules
-mkdir -p packages/node_modules/@systole
-ln -s ../../cib ../../kernel packages/node_modules/@systole
+npm ci --workspace packages/pe --omit=dev --ignore-scripts --prefer-offline --no-audit --no-fund --loglevel=error
 `;
 
 /** The path of an engine's module. A commit is extracted from the Git history into a directory that is removed on exit. */
@@ -37,7 +34,7 @@ export function engineModule(commitOrPath: string): string {
   try {
     execFileSync('sh', ['-ec', extract, 'sh', root, commitOrPath, directory]);
   } catch (error) {
-    throw new Error(`Cannot extract commit ${commitOrPath}. In a shallow clone, run: git fetch --unshallow`, {
+    throw new Error(`Cannot install commit ${commitOrPath}. In a shallow clone, run: git fetch --unshallow`, {
       cause: error,
     });
   }
