@@ -36,6 +36,11 @@ test.each([
       const history = [
         { id: 'db', agent, operations: [failed('stop', 4)] },
         { id: 'www', agent, operations: [{ ...failed('monitor', 9), id: 'www_last_failure_0' }] },
+        {
+          id: 'cache',
+          agent,
+          operations: [{ ...failed('stop', 7), id: 'cache_last_failure_0', exitReason: 'refused to stop: no space' }],
+        },
       ];
       bus.say('gamma', { type: 'join', incarnation: bus.node('gamma').incarnation, attributes: {}, history });
       bus.run();

@@ -3,7 +3,13 @@
  * reason in attributes of the other members.
  */
 import { type Cib, fencingFailures, type NodeState, type OperationRecord, whyNotFenced } from '@systole/cib';
-import { describeOutcome, failedOperationCause, isFailedOperationCause, lostNodeCause } from '@systole/kernel';
+import {
+  describeOutcome,
+  failedOperationCause,
+  isFailedOperationCause,
+  isRefusedStop,
+  lostNodeCause,
+} from '@systole/kernel';
 import { nodeState, transientAttributes } from './node-state.ts';
 import { lastFailureId } from './operations.ts';
 
@@ -37,11 +43,12 @@ export function absenceCause(cib: Cib, node: string): string {
   return state.expected === 'down' ? 'it shut down gracefully, but left resources running' : lostNodeCause;
 }
 
-/** The node's most relevant failure. A failed stop takes precedence over whatever failed before it. */
+/** The node's most relevant failure. A failed stop takes precedence over whatever failed before it. A refused one never causes fencing. */
 function newestFailure({ history }: NodeState, mayBeCause: (resource: string) => boolean) {
   const failures = history.flatMap(({ id: resource, operations }) => {
     const record = operations.find(({ id }) => id === lastFailureId(resource));
-    return record === undefined || !mayBeCause(resource) ? [] : [{ resource, operation: record.operation, record }];
+    if (record === undefined || isRefusedStop(record.exitReason) || !mayBeCause(resource)) return [];
+    return { resource, operation: record.operation, record };
   });
   const stops = failures.filter(({ operation }) => operation === 'stop');
   const newest = (a: { readonly record: OperationRecord }, b: { readonly record: OperationRecord }): number =>
