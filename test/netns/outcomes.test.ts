@@ -1,5 +1,5 @@
 /** A command fails if its request was not fulfilled, and leaves the services running where it can. */
-import { rmSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
@@ -25,6 +25,22 @@ order promote-first Mandatory: store:promote address:start symmetrical=false
 `;
 
 const failure = (text: RegExp) => ({ code: 1, stderr: expect.stringMatching(text) as string });
+
+test('further stop requests wait for the graceful shutdown', skipIf(tooSlow, notHere), async () => {
+  await using cluster = await openCluster(app, { ...options, agents });
+  const { lab } = cluster;
+  expect(await cluster.runsOn('app')).toBe('n1');
+  const [stopping, release] = [join(lab.folder, 'stopping'), join(lab.folder, 'release')];
+  writeFileSync(join(lab.folder, 'app.stop.n1'), `touch ${stopping}; until [ -e ${release} ]; do sleep 0.1; done`);
+  await lab.systole('n1', 'cluster', 'stop');
+  await expect.poll(() => existsSync(stopping), { timeout: 30_000 }).toBe(true);
+
+  await lab.signalDaemon('n1', 'SIGTERM');
+  expect(await lab.systole('n1', 'status')).toContain('app');
+  writeFileSync(release, '');
+  expect(await lab.daemon('n1').ended).toMatchObject({ code: 0 });
+  expect(await cluster.runsOn('app', 'n2')).toBe('n2');
+});
 
 describe('a command fails', { ...skipIf(tooSlow, notHere), timeout: 400_000 }, () => {
   test('if a service cannot start elsewhere, or was killed', async () => {

@@ -1,7 +1,7 @@
 /**
  * `systoled --config FILE`: runs one cluster node in the foreground.
  *
- * On SIGTERM or SIGINT the node stops its resources and leaves gracefully. A second signal stops it immediately.
+ * On SIGTERM or SIGINT the node stops its resources and leaves gracefully. Further signals change nothing.
  *
  * Exit codes: 0 after leaving gracefully; 1 if it could not start or left with resources running; 2 for a usage error;
  * 70 for an internal error; 75 if it must be restarted.

@@ -116,7 +116,6 @@ export class ClusterNode {
   /** The owner of each running process, by process id. */
   readonly #processes: Map<string, ProcessOwner>;
   #lastStep: Instant;
-  #isStopping = false;
   #hasStopped = false;
   #work: RoutedInput[] = [];
   #effects: NodeEffect[] = [];
@@ -673,8 +672,6 @@ export class ClusterNode {
         this.#requests.take(input.requestId, input.request);
         break;
       case 'shutDown':
-        if (this.#isStopping) this.#leaveImmediately();
-        this.#isStopping = true;
         this.#work.push({ for: 'crm', input });
         break;
       default:
@@ -755,23 +752,6 @@ export class ClusterNode {
   }
 
   // ---- shutdown ----
-
-  /**
-   * Handles a second stop signal. If services are still running, leaving cleanly would let the others start second
-   * copies. The node then stops without leaving and is fenced like any lost node.
-   */
-  #leaveImmediately(): void {
-    if (this.isEmpty)
-      this.#work.push({
-        for: 'messaging',
-        input: { type: 'leave', reason: 'second stop signal: leaving immediately' },
-      });
-    else
-      this.#context.stop(
-        1,
-        'second stop signal while resources are running here: stopping now; the other nodes will fence this one',
-      );
-  }
 
   #stop(exitCode: number, reason: string, isKnown: boolean): void {
     const leavesServices = !this.isEmpty && this.#cleanDepartures.isWatchdogReliedOn(this.#crm.cib);

@@ -9,7 +9,7 @@ describe('a node that is asked to stop', () => {
     expect(one.stopped).toMatchObject({ exitCode: 0 });
   });
 
-  test('a second time leaves cleanly only if nothing runs on it', async () => {
+  test('a second time keeps waiting for its resources', async () => {
     const one = new OneNode();
     const { body } = await one.get('/v1/cib');
     const { version } = (body as { cib: { version: object } }).cib;
@@ -33,6 +33,7 @@ describe('a node that is asked to stop', () => {
 
     one.give({ type: 'shutDown', reason: 'SIGTERM' });
     one.give({ type: 'shutDown', reason: 'SIGTERM' });
-    expect(one.stopped).toMatchObject({ exitCode: 1 });
+    one.run(1000);
+    expect(one.stopped).toBeUndefined();
   });
 });

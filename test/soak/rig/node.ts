@@ -71,8 +71,7 @@ export class SoakNode {
   async signalDaemon(signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
     const [daemon, pid] = [this.#daemon, this.daemonPid];
     if (daemon === undefined || pid === undefined) return;
-    // A second SIGTERM would abort the graceful shutdown.
-    if (!daemon.received.has(signal)) sendSignal(pid, signal);
+    sendSignal(pid, signal);
     daemon.received.add(signal);
     await daemon.ended;
   }

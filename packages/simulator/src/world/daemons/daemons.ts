@@ -62,7 +62,6 @@ export interface Running {
   /** The DC that it last reported. */
   dc: string | undefined;
   scheduled: number;
-  isLeaving: boolean;
   /** The resources for which it wants a hint when one of their processes exits. */
   readonly watched: Set<string>;
 }
@@ -224,7 +223,6 @@ export class Daemons {
       ...fresh,
       quorum: 'lost',
       scheduled: 0,
-      isLeaving: false,
       watched: new Set(),
     });
     this.#parts.locks?.daemonStarted(machine);
@@ -263,8 +261,7 @@ export class Daemons {
   leave(machine: Machine, downMs: number): void {
     this.setDowntime(machine.id, downMs);
     const running = this.#running.get(machine.id);
-    if (running === undefined || running.isLeaving) return; // a second request would make it exit immediately, leaving its services running
-    running.isLeaving = true;
+    if (running === undefined) return;
     const leave = (): void => running.daemon.give({ type: 'shutDown', reason: 'operator' });
     if (this.#parts.locks === undefined) leave();
     else this.#parts.locks.prepareShutdown(machine, leave);
