@@ -83,7 +83,7 @@ export const service: Level = {
         'time: first on the standbys, and then, after the address has moved, on the active node. The command stops at the ' +
         'first instance that fails its health check or cannot be reached from another node, and the others keep running the ' +
         'previous release. Established connections break when the address moves.\n\n' +
-        'Any other service is restarted in place, and is unavailable until its health check passes.',
+        'Any other service is stopped and started, and is unavailable until its health check passes.',
       options: deployOptions,
       examples: ['systole service deploy web'],
       arguments: [one('NAME', 'resource'), any('OPTION', 'text')],
