@@ -1,6 +1,7 @@
 /** Follows the READMEs of the examples whose databases replicate themselves. */
 import { expect, test } from 'vitest';
 import { AcknowledgedWrites } from '../lab/acknowledged-writes.ts';
+import { platform } from '../lab/platform.ts';
 import { describeExamples, ExampleCluster } from './example-cluster.ts';
 
 const psql = 'PGPASSWORD=secret PGCONNECT_TIMEOUT=2 timeout 10 psql -h 10.77.0.100 -U app -qtAc';
@@ -49,7 +50,10 @@ describeExamples(() => {
     await expectNoLoss();
 
     await cluster.remove('address', 'database', 'pgsql');
-    await cluster.sh('n1', 'systole --force script run postgresql nodes="n1 n2" ip=10.77.0.100 cidr_netmask=24');
+    await cluster.sh(
+      'n1',
+      `systole --force script run postgresql nodes="n1 n2" version=${platform.postgresql} ip=10.77.0.100 cidr_netmask=24`,
+    );
     await expectNoLoss();
     await cluster.expectNoWarnings();
     await cluster.expectHealthy();
