@@ -27,4 +27,4 @@ export const postgresqlPrograms = `/usr/lib/postgresql/${platform.postgresql}/bi
 
 /** The examples are written for Debian 12. This makes the change that they ask of a reader with another version of PostgreSQL. */
 export const forPlatform = (text: string): string =>
-  text.replaceAll(/(?<=postgresql[-/@])15\b/gu, String(platform.postgresql));
+  text.replaceAll(/(?<=postgresql[-/@]|pg_\w+cluster )15\b/gu, String(platform.postgresql));
