@@ -1,9 +1,10 @@
 /** Prints the name and the command of each test on real daemons that the gate leaves to `.ci/search`. */
 import { faults } from '../service-faults/faults.ts';
 import { gatedFaults, setups } from '../service-faults/table.ts';
-import { searchedFiles } from './parts.ts';
+import { onPlatform, searchedFiles } from './parts.ts';
 
 for (const name of searchedFiles)
   console.log(`netns-${name} TEST_SEED={seed} npm run netns -- test/netns/${name}.test.ts`);
+for (const { name, command } of onPlatform('uutils-german', 'replication')) console.log(`${name} ${command}`);
 for (const { name } of setups.filter((setup) => gatedFaults(setup).length < faults.length))
   console.log(`faults-${name} npm run faults -- --setup '^${name}$'`);

@@ -24,28 +24,46 @@ export const budgetSeconds = 2 * 3600 * 2 * 0.8;
 
 export const mixedSeeds = 120;
 
-/** The files of `test/netns` that only the search runs. They boot guest kernels for a feature that another file also boots them for. */
+/** The files of `test/netns` that do not fit into the budget, so that only the search runs them. */
 export const searchedFiles: readonly string[] = [
+  'ansible',
+  'arm64',
   'booth',
+  'cluster-file-system',
+  'console',
+  'console-service',
+  'debian-13',
+  'examples-bgp',
+  'examples-containers',
   'examples-lvs-pair',
+  'examples-remote',
+  'examples-replication',
   'examples-storage',
   'examples-virtual-machines',
+  'examples-web',
+  'fast-failover',
+  'import-keepalived',
+  'ipvs',
   'keepalived-differential',
+  'keepalived-parity',
+  'pacemaker-parity',
+  'patching',
+  'patching-rounds',
+  'replicated-data',
+  'rpm',
+  'scsi-fencing',
+  'self-fencing',
   'shared-volume-group',
+  'starvation',
+  'takeover-keepalived',
+  'takeover-systemd',
   'takeover-keepalived-ipvs',
+  'upgrade-services',
+  'upgrade-volume',
   'volume-aborted-resync',
   'volume-stand-ins',
+  'weak-points',
 ];
-
-const aloneFiles = new Set([
-  'ansible',
-  'console',
-  'ipvs',
-  'pacemaker-parity',
-  'replicated-data',
-  'self-fencing',
-  'starvation',
-]);
 
 const everything = ['**'];
 const tooling = ['package.json', 'package-lock.json', 'vitest.config.ts', 'test/support/**'];
@@ -93,7 +111,7 @@ const computing: readonly Part[] = [
   { name: 'seeds-mixed', kind: 'busy', command: `npm run sim -- --mixed --seeds ${mixedSeeds}`, inputs: simulator },
   { name: 'seeds-careless', kind: 'busy', command: 'npm run sim -- --careless --seeds 40', inputs: simulator },
   { name: 'oracle', kind: 'busy', command: 'npm run oracle -- --reviewed', inputs: engine },
-  { name: 'differential', kind: 'busy', command: 'npm run differential', inputs: engine },
+  { name: 'differential', kind: 'busy', command: 'npm run differential -- --count 2000', inputs: engine },
   {
     name: 'planted-bugs-simulator',
     kind: 'busy',
@@ -128,20 +146,20 @@ const testing: readonly Part[] = [
   },
 ];
 
-/** Newer programs answer differently, so the agents also run with those of the platforms in `test/lab/platform.ts`. */
-const platforms: readonly Part[] = [
-  ...['debian-13', 'uutils-german'].map((platform): Part => ({
+/** Newer programs answer differently, so the agents also run with those of a platform in `test/lab/platform.ts`. */
+export const onPlatform = (platform: string, examples: string): readonly Part[] => [
+  {
     name: `contracts-${platform}`,
     kind: 'heavy',
-    command: `LAB_PLATFORM=${platform} node test/lab/on-platform.ts vitest run --project contract packages/ra`,
+    command: `LAB_PLATFORM=${platform} node test/lab/on-platform.ts vitest run --project contract packages/ra --exclude '**/shells.test.ts'`,
     inputs: codeOf('lrm', 'packages/{ra,linux}/**', 'test/lab/**'),
-  })),
-  ...Object.entries({ web: 'debian-13', replication: 'uutils-german' }).map(([examples, platform]): Part => ({
+  },
+  {
     name: `examples-${examples}-${platform}`,
     kind: 'heavy',
     command: `LAB_PLATFORM=${platform} npm run netns -- test/netns/examples-${examples}.test.ts`,
     inputs: programsAnd(`test/netns/examples-${examples}.test.ts`),
-  })),
+  },
 ];
 
 const faultsFile = 'test/netns/service-faults.test.ts';
@@ -153,16 +171,16 @@ export function gateParts(heavyFiles: readonly string[]): readonly Part[] {
     .flatMap((file): readonly Part[] => {
       const name = basename(file, '.test.ts');
       if (file === faultsFile || searchedFiles.includes(name)) return [];
-      const kind = aloneFiles.has(name) ? 'alone' : heavyFiles.includes(file) ? 'heavy' : 'light';
+      const kind = heavyFiles.includes(file) ? 'heavy' : 'light';
       return [{ name: `netns-${name}`, kind, command: `npm run netns -- ${file}`, inputs: programsAnd(file) }];
     });
   const faults = setups
     .filter((setup) => gatedFaults(setup).length > 0)
-    .map(({ name, kernels }): Part => ({
+    .map(({ name }): Part => ({
       name: `faults-${name}`,
-      kind: kernels === undefined ? 'light' : 'heavy',
+      kind: 'light',
       command: `npm run netns -- ${faultsFile} -t 'table: .?${name}.? .*every'`,
       inputs: programsAnd(faultsFile),
     }));
-  return [...computing, ...testing, ...platforms, ...daemons, ...faults];
+  return [...computing, ...testing, ...onPlatform('debian-13', 'web'), ...daemons, ...faults];
 }

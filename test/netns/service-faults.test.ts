@@ -16,7 +16,6 @@ describe.for(setups.filter((setup) => gatedFaults(setup).length > 0))('the servi
     setup.name === inCi.setup ? undefined : tooSlow,
     notHere,
     needs('/lib/systemd/systemd', 'ipmi_sim', 'fence_ipmilan', ...setup.needs).unmet,
-    setup.kernels && needs('linux.uml', 'debootstrap', 'socat').unmet,
   );
   test('every cell follows the rules, except for the known failures', { ...skipped, timeout: 6_600_000 }, async () => {
     const selected = isFullRun ? gatedFaults(setup) : faults.filter(({ name }) => inCi.faults.has(name));

@@ -54,21 +54,11 @@ export const setups: readonly Setup[] = [
 ];
 
 const sample = ['process killed', 'move', 'power cut, and the node returns'];
-const volumeSample = [
-  ...sample,
-  'replication breaks, then a power cut',
-  "the standby's disk is restored from a snapshot, then a move",
-];
 
-/**
- * The faults that `.ci/gate` runs on a set-up: all on those that the README shows, and a sample on the others. Emulated machines are
- * slow, so only the volume gets a sample. `.ci/search` runs the rest.
- */
+/** The faults that fit into `.ci/gate`: all on a plain and on a stateless service, and a sample on two databases. `.ci/search` runs the rest. */
 export function gatedFaults(setup: Setup): typeof faults {
-  if ([application, hotStandby, postgresql].includes(setup)) return faults;
-  const isEmulated = setup.kernels !== undefined || setup.startMs !== undefined;
-  const names = setup === volume ? volumeSample : isEmulated ? [] : sample;
-  return faults.filter(({ name }) => names.includes(name));
+  if ([application, hotStandby].includes(setup)) return faults;
+  return [database, redis].includes(setup) ? faults.filter(({ name }) => sample.includes(name)) : [];
 }
 
 /** Why a recipe or example has no column. A recipe and the example that is generated from it share an entry. */

@@ -20,7 +20,7 @@ describe('a change', () => {
     expect(repeatedAfter('docs/reference/glossary.md')).toEqual(['static', 'bare', 'manual']);
     expect(repeatedAfter('docs/getting-started/tutorial.md')).toContain('netns-manual');
     expect(repeatedAfter('docs/getting-started/tutorial.md')).not.toContain('netns-failover');
-    expect(repeatedAfter('examples/web/README.md')).toContain('netns-examples-web');
+    expect(repeatedAfter('examples/web/README.md')).toContain('examples-web-debian-13');
   });
 
   test('of one test on real daemons repeats no other', () => {
@@ -72,6 +72,8 @@ test('the files that the gate leaves to the search exist', () => {
   expect(searchedFiles.filter((name) => !tree.files.has(`test/netns/${name}.test.ts`))).toEqual([]);
 });
 
-test('the recorded parts fit into the budget, so a new part must displace another', () => {
-  expect(cpuSecondsOf(readResults(root), [...inputs.keys()])).toBeLessThanOrEqual(budgetSeconds);
+test('every part has been measured, and all fit into the budget, so a new part must displace another', () => {
+  const results = readResults(root);
+  expect([...inputs.keys()].filter((name) => results[name] === undefined)).toEqual([]);
+  expect(cpuSecondsOf(results, [...inputs.keys()])).toBeLessThanOrEqual(budgetSeconds);
 });

@@ -24,7 +24,7 @@ test('every known failure names a cell', () => {
 
 test("the gate's samples name existing faults", () => {
   const counts = Object.fromEntries(setups.map((setup) => [setup.name, gatedFaults(setup).length]));
-  expect(counts).toMatchObject({ postgresql: faults.length, volume: 5, redis: 3, drbd: 0 });
+  expect(counts).toMatchObject({ application: faults.length, database: 3, redis: 3 });
 });
 
 /** Each sample lists its copies as `NODE:PID`. */
