@@ -49,7 +49,6 @@ export const searchedFiles: readonly string[] = [
   'pacemaker-parity',
   'patching',
   'patching-rounds',
-  'replicated-data',
   'rpm',
   'scsi-fencing',
   'self-fencing',
