@@ -27,7 +27,7 @@ interface Candidate {
   readonly host: Node;
 }
 
-export const unreadyReplicaBar = 'its agent does not report it as ready to take over';
+const unreadyReplicaBar = 'its agent does not report it as ready to take over';
 
 export function promoteInstances(context: Context, clone: CloneInstance): void {
   const { board } = context;
