@@ -62,6 +62,7 @@ export interface Running {
   /** The DC that it last reported. */
   dc: string | undefined;
   scheduled: number;
+  isLeaving: boolean;
   /** The resources for which it wants a hint when one of their processes exits. */
   readonly watched: Set<string>;
 }
@@ -223,6 +224,7 @@ export class Daemons {
       ...fresh,
       quorum: 'lost',
       scheduled: 0,
+      isLeaving: false,
       watched: new Set(),
     });
     this.#parts.locks?.daemonStarted(machine);
@@ -262,6 +264,7 @@ export class Daemons {
     this.setDowntime(machine.id, downMs);
     const running = this.#running.get(machine.id);
     if (running === undefined) return;
+    running.isLeaving = true;
     const leave = (): void => running.daemon.give({ type: 'shutDown', reason: 'operator' });
     if (this.#parts.locks === undefined) leave();
     else this.#parts.locks.prepareShutdown(machine, leave);
