@@ -49,6 +49,7 @@ export const searchedFiles: readonly string[] = [
   'pacemaker-parity',
   'patching',
   'patching-rounds',
+  'replicated-data',
   'rpm',
   'scsi-fencing',
   'self-fencing',
