@@ -421,7 +421,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   of('--wait=60 stonith fence n3', { says: /n3 was fenced/ }),
   asks('stonith history', /n3/),
   of('stonith cleanup'),
-  fails('postgresql setup --ip', 2, /argument missing/),
+  fails('postgresql setup --ip', 2, /--ip requires a value/),
   fails('postgresql promote', 3, /has no ocf:systole:pgsql resource/),
   fails('postgresql encrypt', 3, /has no ocf:systole:pgsql resource/),
   fails('postgresql rotate-password', 3, /has no ocf:systole:pgsql resource/),

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type StatusReport, statusOfCode } from '@systole/api';
 import { emptyCib } from '@systole/cib';
 import { type ErrorCode, SystoleError } from '@systole/kernel';
-import { optionHelp } from '../../packages/cli/src/shell/options.ts';
+import { optionHelp } from '../../packages/cli/src/options/global.ts';
 import { describeFailure, UsageError } from '../../packages/cli/src/shell/failure.ts';
 import { isLevel, type Command, type Level } from '../../packages/cli/src/interpreter/command-tree.ts';
 import { root } from '../../packages/cli/src/tree/root.ts';

@@ -6,7 +6,7 @@ import {
   type Level,
   usageOf,
 } from '../../packages/cli/src/interpreter/command-tree.ts';
-import { optionHelp } from '../../packages/cli/src/shell/options.ts';
+import { optionHelp } from '../../packages/cli/src/options/global.ts';
 import { root } from '../../packages/cli/src/tree/root.ts';
 import { blocks, code, codeBlock, plain, type Sections, sentence, table } from './markdown.ts';
 import type { Option } from '../../packages/cli/src/shell/command-options.ts';

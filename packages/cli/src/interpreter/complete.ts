@@ -6,7 +6,8 @@
 import { type Argument, type Command, findEntry, isLevel, type Level, type Position, topOf } from './command-tree.ts';
 import type { Context } from '../shell/context.ts';
 import { type CompletionNames, namesOf } from './completion-names.ts';
-import { optionHelp, takesValue } from '../shell/options.ts';
+import { optionHelp } from '../options/global.ts';
+import { takesValue } from '../shell/options.ts';
 
 /** Returns the sorted candidates that begin with the last of `words`, which may be empty. */
 export async function complete(

@@ -1,6 +1,7 @@
 /** Resolves a command line to an entry of the command tree. */
 import { didYouMean } from '@systole/language/text/suggest';
 import { UsageError } from '../shell/failure.ts';
+import { unknownOption } from '../shell/unknown-option.ts';
 import { type Command, findEntry, isLevel, type Level, type Position, wordsOf } from './command-tree.ts';
 import { translateOtherTool } from './other-tools.ts';
 
@@ -25,6 +26,7 @@ export function find(from: Position, words: readonly string[]): Found {
       if (outer !== undefined) return find({ root, level: outer, path: [outer.word] }, words.slice(index + 1));
       const other = index === 0 ? translateOtherTool(words) : undefined;
       if (other !== undefined) throw new UsageError(other.message, other.hint);
+      if (/^-./.test(word)) throw unknownOption(word, level.options);
       throw unknownWord(level === root ? '' : ` in ${level.word}`, level, word, entry === 'ambiguous');
     }
     if (!isLevel(entry)) return { entry, path, rest: words.slice(index + 1) };

@@ -3,7 +3,7 @@ import process from 'node:process';
 import { wrap } from '../render/wrap.ts';
 import { type Command, isLevel, isOffered, type Level, topOf, usageText } from './command-tree.ts';
 import type { Context } from '../shell/context.ts';
-import { optionHelp } from '../shell/options.ts';
+import { optionHelp } from '../options/global.ts';
 import { find } from './find.ts';
 import type { Option } from '../shell/command-options.ts';
 

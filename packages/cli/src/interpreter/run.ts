@@ -5,6 +5,7 @@ import { refuseRepeatedOptions } from '../shell/command-options.ts';
 import type { Context } from '../shell/context.ts';
 import { DryRunStop } from '../shell/dry-run.ts';
 import { exitStatus, UsageError } from '../shell/failure.ts';
+import { unknownOption } from '../shell/unknown-option.ts';
 import { type Command, isLevel, type Level, type Position, usageText } from './command-tree.ts';
 import { find, helpAsked } from './find.ts';
 
@@ -16,6 +17,7 @@ export async function runWords(context: Context, from: Position, words: readonly
   const { entry, path, rest } = find(from, words);
   refuseRepeatedOptions(rest, entry.options);
   if (isLevel(entry)) {
+    if (entry.alone === undefined && rest[0] !== undefined) throw unknownOption(rest[0]);
     if (context.options.wantsHelp || entry.alone === undefined) return await explain(context, root, path);
     return (await entry.alone(context, rest, root)) ?? exitStatus.done;
   }
@@ -69,6 +71,14 @@ function checkArguments(command: Command, path: readonly string[], args: readonl
   const needed = command.arguments.filter((argument) => argument.isOptional !== true);
   const last = command.arguments.at(-1);
   const usage = usageText(path, command);
+  // Only free text and file names can begin with two hyphens.
+  const stray = args.find((arg, index) => {
+    const kind = (command.arguments[index] ?? (last?.isRepeated === true ? last : undefined))?.kind;
+    const isSurplus = last?.isRepeated !== true && args.length > command.arguments.length;
+    const isKeyword = typeof kind === 'object' && kind.includes(arg);
+    return /^--./.test(arg) && !isKeyword && (isSurplus || (kind !== 'text' && kind !== 'file'));
+  });
+  if (stray !== undefined && command.options === undefined && command.isStatement !== true) throw unknownOption(stray);
   if (args.length < needed.length) {
     throw new UsageError(`${command.word}: missing argument ${needed[args.length]?.name ?? ''}`, usage);
   }

@@ -1,6 +1,7 @@
 /** Parses the options of an individual command from its table in `options/`. Global options are in `options.ts`. */
 import { parseArgs, type ParseArgsOptionsConfig } from 'node:util';
 import { UsageError } from './failure.ts';
+import { unknownOption } from './unknown-option.ts';
 
 /**
  * The only declaration of an option: help, completion, the reference and the parser all read it. The syntax is
@@ -48,11 +49,25 @@ export function readCommandOptions<Table extends readonly Option[]>(
   table: Table,
   { allowPositionals = false } = {},
 ): Parsed<Table> {
-  try {
-    return parseArgs({ args: [...args], options: parserOptions(table), allowPositionals }) as Parsed<Table>;
-  } catch (error) {
-    throw new UsageError((error as Error).message);
+  const options = parserOptions(table);
+  const { values, positionals, tokens } = parseArgs({ args: [...args], options, strict: false, tokens: true });
+  for (const token of tokens) {
+    if (token.kind === 'positional' && !allowPositionals) throw new UsageError(`unexpected argument "${token.value}"`);
+    if (token.kind !== 'option') continue;
+    const { name, rawName, value, inlineValue, index } = token;
+    const syntax = table[Object.keys(options).indexOf(name)]?.[0];
+    // The parser reads -unit as four short options.
+    if (syntax === undefined) throw unknownOption(args[index] ?? rawName, table);
+    if (options[name]?.type === 'boolean') {
+      if (value !== undefined) throw new UsageError(`${rawName} takes no value`);
+    } else if (value === undefined) throw new UsageError(`${rawName} requires a value`, `  usage: ${syntax}`);
+    else if (!inlineValue && /^-./.test(value))
+      throw new UsageError(
+        `${rawName} requires a value`,
+        `  usage: ${syntax}\n  For a value that begins with a hyphen, write --${name}=VALUE`,
+      );
   }
+  return { values, positionals } as Parsed<Table>;
 }
 
 /** @throws UsageError if an option has two different values. It quotes neither, because they may be secrets. */
@@ -72,7 +87,7 @@ export function refuseRepeatedOptions(args: readonly string[], table: readonly O
   refuseConflicts(tokens.flatMap((one) => (one.kind === 'option' && takesOneValue(one.name) ? one : [])));
 }
 
-/** For commands whose arguments may begin with a hyphen, such as `-inf:`. Anything but an option is a positional. */
+/** For commands whose arguments may begin with a hyphen, such as `-inf:`. Only `--name` is an option. */
 export function extractOptions<Table extends readonly Option[]>(args: readonly string[], table: Table): Parsed<Table> {
   const options = parserOptions(table);
   const given: string[] = [];
@@ -80,7 +95,7 @@ export function extractOptions<Table extends readonly Option[]>(args: readonly s
   for (let at = 0; at < args.length; at += 1) {
     const arg = args[at] ?? '';
     const [name = '', value] = arg.slice(2).split('=');
-    if (!arg.startsWith('--') || !Object.hasOwn(options, name)) positionals.push(arg);
+    if (!/^--[a-z]/.test(arg)) positionals.push(arg);
     else
       given.push(
         options[name]?.type === 'string' && value === undefined && at + 1 < args.length ? `${arg}=${args[++at]}` : arg,

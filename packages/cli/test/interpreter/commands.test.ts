@@ -93,9 +93,26 @@ describe('commands', () => {
     'refuse an option that would have no effect: %s',
     async (line) => {
       const context = new Context(readOptions([]).options, quietTerminal, '/nowhere');
-      await expect(runWords(context, top, line.split(' '))).rejects.toThrow(/Unknown option/);
+      await expect(runWords(context, top, line.split(' '))).rejects.toThrow(/unknown option/);
     },
   );
+
+  test.each([
+    ['service add web --unti nginx', 'unknown option "--unti"; did you mean "--unit"?'],
+    ['service add web -unit nginx', 'unknown option "-unit"; did you mean "--unit"?'],
+    ['service add web --evn=PASSWORD=secret', /^unknown option "--evn"; did you mean "--env"\?$/],
+    ['service add web --unit', '--unit requires a value'],
+    ['service add web --unit --ip 10.0.0.1', '--unit requires a value'],
+    ['service add web --stateless=no', '--stateless takes no value'],
+    ['service remove --forse web', 'unknown option "--forse"; did you mean "--force"?'],
+    ['node standby --wiat', 'unknown option "--wiat"; did you mean "--wait"?'],
+    ['apply --dry stack.yaml', 'unknown option "--dry"; did you mean "--dry-run"?'],
+    ['--jsno status', 'unknown option "--jsno"; did you mean "--json"?'],
+    ['postgresql setup n2', 'unexpected argument "n2"'],
+  ])('explain a wrong option: %s', async (line, message) => {
+    const context = new Context(readOptions([]).options, quietTerminal, '/nowhere');
+    await expect(runWords(context, top, line.split(' '))).rejects.toThrow(message);
+  });
 
   test('come only from the given tree', async () => {
     const hello: Command = { word: 'hello', summary: 'greet', safety: 'read-only', arguments: [], run: () => 4 };

@@ -11,7 +11,8 @@ import { asStatement, isCollecting, openSession } from '../../editing/editing-se
 import { executeStatement } from '../../editing/execute-statement.ts';
 import type { Level } from '../../interpreter/command-tree.ts';
 import type { Context } from '../../shell/context.ts';
-import { UsageError } from '../../shell/failure.ts';
+import { unknownOption } from '../../shell/unknown-option.ts';
+import { configureOptions } from '../../options/configure.ts';
 import { toXml } from './files.ts';
 
 /** Runs a configuration statement as a command. */
@@ -27,8 +28,7 @@ export async function statement(context: Context, words: readonly string[]): Pro
  */
 export async function configure(context: Context, args: readonly string[], root: Level): Promise<number | void> {
   if (args.includes('--to-xml')) return toXml(context, args);
-  if (args.length > 0)
-    throw new UsageError(`configure: unknown option "${args[0] ?? ''}"`, '  options: --base FILE --file FILE --to-xml');
+  if (args[0] !== undefined) throw unknownOption(args[0], configureOptions);
   const { file } = context.options;
   if (file === undefined && context.terminal.isInteractive && context.interact !== undefined)
     return await context.interact('configure');
