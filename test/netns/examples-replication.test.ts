@@ -65,11 +65,10 @@ describeExamples(() => {
       cluster.sh(node, `runuser -l postgres -c 'psql -qtAc "${statement}"'`);
     const setUp = 'systole postgresql setup --ip 10.77.0.100/24';
     for (const node of ['n1', 'n2']) await local(node, `CREATE TABLE from_${node} AS SELECT 1`);
+    expect((await cluster.trySh('n1', setUp)).stdout).toContain('contains from_n2 in the database postgres');
+    await local('n2', 'DROP TABLE from_n2');
     expect((await cluster.trySh('n1', setUp)).stdout).toContain('would not start PostgreSQL on n1');
     await cluster.sh('n1', `systole configure load update fencing.crm\n${setUp}\n${setUp}`);
-
-    expect((await cluster.trySh('n2', setUp)).stdout).toContain('contains from_n2 in the database postgres');
-    await local('n2', 'DROP TABLE from_n2');
     await cluster.sh('n2', `${setUp}\n${setUp}`);
     expect(await local('n2', 'TABLE from_n1')).toBe('1');
     expect(await cluster.sh('n1', 'systole configure show')).not.toContain('setup-password');

@@ -51,6 +51,12 @@ printf '%s\\n' 'ssl = on' "ssl_cert_file = '$PWD/certificate'" "ssl_key_file = '
     await cluster.sh('n1', missingLibrary);
     expect(await output('n1', setup)).toMatch(/would not start again: could not access file "missing"/);
     await cluster.sh('n1', `rm ${settings}/conf.d/tuning.conf`);
+    await cluster.sh('n2', 'runuser -u postgres -- createdb precious');
+    expect(await output('n1', setup)).toMatch(
+      /cannot tell which node has the data[^]*n2: 15\/main contains the database precious/,
+    );
+    expect(await output('n2', `${setup} --data-from n1`)).toContain('precious, which a copy from n1 would destroy');
+    await cluster.sh('n2', 'runuser -u postgres -- dropdb precious; test ! -e ~postgres/.pgpass');
     expect(await startTime()).toBe(started);
 
     // The agent cannot record the promotion.
@@ -58,6 +64,12 @@ printf '%s\\n' 'ssl = on' "ssl_cert_file = '$PWD/certificate'" "ssl_key_file = '
     expect(await output('n1', setup)).toMatch(/could not start database's PostgreSQL[^]*were rolled back/);
     expect(await footprint()).toEqual(before);
     await cluster.sh('n1', 'umount /var/lib/pgsql');
+
+    // The standby cannot store the replication password.
+    await cluster.sh('n2', 'mkdir ~postgres/.pgpass.new');
+    expect(await output('n2', setup)).toMatch(/pgpass[^]*were rolled back/);
+    expect(await footprint()).toEqual(before);
+    await cluster.sh('n2', 'rmdir ~postgres/.pgpass.new; systemctl is-active postgresql@15-main');
 
     const cancelled = await cluster.sh(
       'n1',
@@ -76,13 +88,10 @@ until grep -q ^disabled ${settings}/start.conf; do kill -0 $!; sleep 0.1; done; 
     await eventually(async () => expect(await login('require')).toMatch(/^1$/m));
     expect(await login('disable')).toContain('no pg_hba.conf entry');
 
-    await eventually(async () =>
-      expect(await output('n1', 'systole status')).toContain('on n2, run: systole postgresql setup'),
-    );
-    await cluster.sh('n2', 'runuser -u postgres -- createdb precious');
-    expect(await output('n2', 'systole postgresql setup')).toContain('contains the database precious');
-    await cluster.sh('n2', 'runuser -u postgres -- dropdb precious; test ! -e ~postgres/.pgpass');
-    expect(await output('n2', 'systole postgresql setup')).toMatch(/synchronous standby[^]*Strict mode is on/);
+    await eventually(async () => expect(await sql('SELECT sync_state FROM pg_stat_replication')).toBe('sync'));
+    await eventually(async () => expect(await output('n2', 'systole postgresql setup')).toContain('Strict mode is on'));
+    for (const node of cluster.nodes)
+      expect(await cluster.sh(node, setup)).toMatch(/synchronous standby. Nothing was changed/);
     const onBoth = (script: string): Promise<string[]> =>
       Promise.all(cluster.nodes.map((one) => cluster.sh(one, script)));
     expect(await cluster.sh('n2', 'ls /var/lib/postgresql/15')).toBe('main');
@@ -140,9 +149,10 @@ until grep -q ^disabled ${settings}/start.conf; do kill -0 $!; sleep 0.1; done; 
       Promise.all(cluster.nodes.map((node) => sql(node, 'SELECT pg_postmaster_start_time()')));
     await cluster.onAll(`echo 'ssl = off' >${settings}/conf.d/tls.conf`);
     await sql('n1', "CREATE ROLE app LOGIN PASSWORD 'secret'; ALTER ROLE postgres PASSWORD 'secret'");
-    await cluster.sh('n1', `${setup} --no-tls; systole node standby n2`);
-    expect(await output('n2', 'systole postgresql setup')).toContain('first run: systole node online n2');
-    await cluster.sh('n2', 'systole node online n2; systole postgresql setup');
+    expect(await output('n1', `systole node standby n2; ${setup}`)).toContain('first run: systole node online n2');
+    expect(await cluster.sh('n2', `systole node online n2; ${setup} --no-tls`)).toMatch(
+      /n1 is the primary[^]*n2 is the synchronous standby/,
+    );
     for (const option of ['--standby n1', '--nic lo', '--name other', '--allow none', `--ip ${serviceAddress}/16`])
       expect({ option, ...(await cluster.trySh('n1', `systole postgresql setup ${option}`)) }).not.toMatchObject({
         code: 0,

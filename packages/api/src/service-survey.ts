@@ -1,6 +1,7 @@
 /** What the `service` commands need to know about each member, and the steps that they run there outside the cluster's control. */
 import type { ServiceSocket } from '@systole/cib';
 import { Type } from 'typebox';
+import { type PostgresqlSurveyRequest, postgresqlSurveySchema } from './postgresql-survey.ts';
 import { type StorageSurvey, type StorageSurveyRequest, storageSurveySchema } from './storage-survey.ts';
 import { strictObject } from './strict-object.ts';
 
@@ -29,6 +30,7 @@ export interface ServiceSurveyRequest {
   readonly connect?: readonly { readonly host: string; readonly port: number }[];
   /** Directories and disks to inspect. */
   readonly storage?: StorageSurveyRequest;
+  readonly postgresql?: PostgresqlSurveyRequest;
   /** A TCP port on which to accept connections for a few seconds, to test a firewall. Zero closes it again. */
   readonly listen?: number;
   /** Also reports the `installation`, which takes longer. */
@@ -60,6 +62,7 @@ export const serviceSurveySchema = strictObject({
   url: text,
   connect: Type.Optional(Type.Array(endpoint, { maxItems: 64 })),
   storage: Type.Optional(storageSurveySchema),
+  postgresql: Type.Optional(postgresqlSurveySchema),
   listen: Type.Optional(Type.Integer({ minimum: 0, maximum: 65_535 })),
   isFull: Type.Optional(Type.Boolean()),
   orders: Type.Optional(Type.Array(order, { maxItems: 64 })),
@@ -83,6 +86,8 @@ export interface ServiceSurvey {
   readonly isInspecting?: true;
   /** Absent while the inspection is in progress. */
   readonly storage?: StorageSurvey;
+  /** The answer to the question about PostgreSQL. Absent while the inspection is in progress. */
+  readonly postgresql?: object;
   /** With `storage`: the other members' addresses on the first link, by name. */
   readonly peers?: Readonly<Record<string, string>>;
 }

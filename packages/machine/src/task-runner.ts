@@ -26,8 +26,8 @@ export class TaskRunner {
   }
 
   /** Runs a task that only reads. @throws Error with the task's message. */
-  async query<Result>(task: Task): Promise<Result> {
-    return JSON.parse(await this.#run([], task, queryTimeoutMs)) as Result;
+  async query<Result>(task: Task, timeoutMs = queryTimeoutMs): Promise<Result> {
+    return JSON.parse(await this.#run([], task, timeoutMs)) as Result;
   }
 
   /**

@@ -100,12 +100,6 @@ const mayReplace = (other: Procedure, { kind }: Claim): boolean =>
   progressOf(other)?.hasEnded === true ||
   (other.kind === kind && other.failure !== undefined && other.data?.['remains'] !== undefined);
 
-/** Waits for the procedure of another command. A step that has failed is tried again. */
-export function* resume(run: Run, { runId }: Procedure): Steps {
-  yield* update(run, runId, 'resumed', (progress) => progress);
-  yield* awaitSuccess(run, runId);
-}
-
 function* awaitSuccess(run: Run, runId: string): Steps {
   const { rollback } = yield* watchOrCancel(run, runId);
   if (rollback !== undefined) throw new SystoleError('failed', `${rollback.cause}\nAll changes were rolled back.`);

@@ -1,5 +1,5 @@
 /** Work on one machine's own files and services, outside the cluster's control. `machine/src/task.ts` implements the tasks. */
-import type { Ownership, StorageSurveyRequest } from '@systole/api';
+import type { Ownership, PostgresqlSurveyRequest, StorageSurveyRequest } from '@systole/api';
 
 /** A PostgreSQL server, described by its `ocf:systole:pgsql` primitive. */
 export interface PairMember {
@@ -35,6 +35,79 @@ export interface PrimarySetup extends ServerSetup {
 export interface StandbySetup extends ServerSetup {
   /** Names the copy of `pg_hba.conf` that this setup saves. */
   readonly startedAt: number;
+  /** Its data will be replaced with a copy, so the server must be empty. */
+  readonly isReplaced?: boolean;
+}
+
+export interface ServerRepair extends PairMember {
+  /** Only on the primary: the lines to add to `pg_hba.conf`. The standby gets them from there. */
+  readonly rules?: readonly string[];
+}
+
+export interface Verdict {
+  /** Each says what is wrong and how to fix it. */
+  readonly problems: readonly string[];
+  /** Problems that `--force` accepts. */
+  readonly risks: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/** What a standby must have to hold a copy of the primary. */
+export interface CopySource {
+  readonly bytes: number;
+  readonly tablespaces: readonly string[];
+}
+
+/** The answers to the questions of a survey about PostgreSQL. */
+export interface PostgresqlAnswers {
+  /** Has no server if PostgreSQL is not installed. */
+  readonly data: {
+    readonly server?: {
+      readonly cluster: string;
+      /** The parameters of the recipe that describe it. */
+      readonly recipe: readonly string[];
+      /** What it has that a new server would not. */
+      readonly contents: readonly string[];
+      /** The agent has managed it before, under this resource's name. */
+      readonly hasRecord: boolean;
+    };
+  };
+  readonly primary: Pick<PrimarySetup, 'before' | 'rules' | 'hasRole' | 'standbyNames'> & {
+    readonly verdict: Verdict;
+    readonly opensAddresses: boolean;
+    readonly source: CopySource;
+  };
+  readonly standby: {
+    readonly before: StandAloneState;
+    readonly contents: readonly string[];
+    /** In the file systems of the data directory and the tablespaces. */
+    readonly freeBytes: number;
+    /** The locations of the primary's tablespaces that the server's user cannot write or create here. */
+    readonly unusableTablespaces: readonly string[];
+  };
+  /** A server of an existing pair. */
+  readonly member: {
+    /** The database clusters on its node. */
+    readonly installed: readonly string[];
+    /** Only the cluster starts it. */
+    readonly isDisabled: boolean;
+    readonly hasRecord: boolean;
+    readonly hasPassword: boolean;
+    readonly hba: string;
+    /** The lines that `pg_hba.conf` lacks for the clients' networks, or for everything if the replication user is missing. */
+    readonly rules: readonly string[];
+    /** Only while it is running as the primary. */
+    readonly primary?: {
+      readonly version: number;
+      readonly hasRole: boolean;
+      /** It accepts connections at the floating IP address. */
+      readonly isListening: boolean;
+      readonly source: CopySource;
+    };
+    /** Whether its node can log in to the primary for replication, and for pg_rewind. */
+    readonly canReplicate: boolean;
+    readonly canRewind: boolean;
+  };
 }
 
 /** One node's copy of a volume, described by the parameters of `ocf:systole:volume`. */
@@ -67,6 +140,9 @@ interface TaskInputs {
   readonly 'volume-import': DataDirectories & LocalCopy;
   /** With `isOptional`, data that does not fit is left on the disk. */
   readonly 'volume-export': DataDirectories & LocalCopy & { readonly isOptional: boolean };
+  readonly 'postgresql-survey': PostgresqlSurveyRequest;
+  readonly 'postgresql-repair': ServerRepair;
+  readonly 'postgresql-allow-rewind': PairMember;
   readonly 'postgresql-read-login': Pick<PairMember, 'parameters'>;
   readonly 'postgresql-check-restart': Pick<PairMember, 'parameters'>;
   readonly 'postgresql-prepare-primary': PrimarySetup;

@@ -117,11 +117,9 @@ const standby: StandbyFacts = {
   data: '/data',
   primary: 'n1',
   contents: [],
-  loginProblem: undefined,
   primaryBytes: 2 ** 20,
   freeBytes: 2 ** 30,
   unusableTablespaces: [],
-  hasSameRules: true,
 };
 const nothing = { problems: [], risks: [], warnings: [] };
 
@@ -154,11 +152,8 @@ test.each<readonly [string, string, Partial<PrimaryFacts>]>([
 
 test.each<readonly [string, string, Partial<StandbyFacts>]>([
   ['problems', 'the database shop, which a copy', { contents: ['the database shop'] }],
-  ['problems', 'cannot connect', { loginProblem: 'timeout', primaryBytes: undefined }],
   ['problems', 'install -d -o postgres /ssd', { unusableTablespaces: ['/ssd'] }],
   ['risks', 'disk space', { primaryBytes: 2 ** 31 }],
-  ['warnings', 'full copy', { primaryBytes: undefined }],
-  ['warnings', 'pg_hba.conf differs', { hasSameRules: false }],
 ])('the %s of a standby include "%s"', (kind, text, facts) => {
   expect(checkStandby({ ...standby, ...facts })).toEqual({ ...nothing, [kind]: [expect.stringContaining(text)] });
 });

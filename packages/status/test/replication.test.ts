@@ -250,6 +250,6 @@ test('the fix for a standby that is not set up yet is its setup', async () => {
     bans.map((ban) => `configure ${ban}`),
   );
   const resilience = JSON.stringify(await resilienceOf(settled(cib, present)));
-  expect(resilience).toContain('on n2, run: systole postgresql setup');
+  expect(resilience).toContain('add the standby: systole postgresql setup');
   expect(resilience).not.toContain('configure edit');
 });

@@ -8,9 +8,10 @@ const clusterOption = [
 export const postgresqlOptions = [clusterOption] as const;
 
 export const postgresqlSetupOptions = [
-  ['--ip IP[/PREFIX]', 'floating IP address of the primary; required on the first node'],
+  ['--ip IP[/PREFIX]', 'floating IP address of the primary; required for a new pair'],
   ['--nic INTERFACE', 'network interface of that address (default: the one on its network)'],
-  ['--standby NODE', 'the second node (default: the only other node)'],
+  ['--data-from NODE', 'the first primary, whose data is kept (default: the only node whose server has data)'],
+  ['--standby NODE', 'the second node (default: the first other one whose server is empty)'],
   [
     '--allow NETWORK',
     "accept password logins, except the superuser's, from this network, from directly connected ones (samenet), or add no rule for clients (none); " +

@@ -12,19 +12,21 @@ export const postgresql: Level = {
   children: [
     {
       word: 'setup',
-      summary: "put this node's PostgreSQL server under the cluster's control",
+      summary: 'set up a PostgreSQL primary and its standby',
       safety: 'bypasses-daemon',
       usage: ['[--ip IP[/PREFIX]] [OPTION …]'],
       details:
-        'Run it as root, first on the node whose data you want to keep, and then on the standby. The first run checks the ' +
-        'server, creates the replication user and the resources, and restarts the server. The second copies the data, ' +
-        "unless the standby's database is in use. Both can be repeated.\n\n" +
+        "Run it once, on any member. It checks both servers, restarts the one that has the data under the cluster's control, and " +
+        'copies the data to the standby. It never overwrites a server that has data. For an existing pair, it adds a missing ' +
+        'standby, repairs the replication user, and otherwise changes nothing.\n\n' +
         'The cluster finishes a setup whose command is killed. After a failure, Ctrl-C or "systole cluster cancel", it ' +
-        'restores the stand-alone server.\n\n' +
-        'On the primary of a resource that has the parameter rep_mode, it enables automatic rejoin, which restarts both servers.',
+        'restores the stand-alone servers.\n\n' +
+        'For a resource that has the parameter rep_mode, it enables automatic rejoin, which restarts both servers.',
       options: postgresqlSetupOptions,
-      examples: ['systole postgresql setup --ip 10.0.0.100/24', 'systole postgresql setup'],
-      changesMachine: true,
+      examples: [
+        'systole postgresql setup --ip 10.0.0.100/24',
+        'systole postgresql setup --ip 10.0.0.100 --data-from n1 --standby n3',
+      ],
       ...onThisNode,
       run: async (context, args) => (await import('../commands/postgresql/setup.ts')).setup(context, args),
     },

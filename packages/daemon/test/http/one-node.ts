@@ -233,6 +233,7 @@ export class OneNode {
           reloader: { reply: () => Promise.resolve(undefined) },
           surveyor: {
             storage: { reply: (_question, work) => work() },
+            databases: { reply: (_question, work) => work() },
             reply: () => Promise.resolve({ isBusy: false, listeners: [] }),
           },
           tasks: { query: <Result>() => Promise.resolve({ password: 'from-pgpass' } as Result) },

@@ -6,12 +6,12 @@ import type { StandAloneState } from '@systole/procedures/task';
 import { oldestPostgresql } from '@systole/services/recipes/services';
 import { runFileSync } from '../system/run-file.ts';
 import { readConfig, replaceConfig, replaceHba } from './config-files.ts';
-import { isRunning, type LocalServer, reload, runAs, start } from './local-server.ts';
+import { isRunning, type LocalServer, reload, runAs, serverOf, start } from './local-server.ts';
 import { removePassword, storedPassword } from './replication-user.ts';
 
 const settingsRoot = '/etc/postgresql';
 
-const installedClusters = (): readonly string[] =>
+export const installedClusters = (): readonly string[] =>
   globSync('*/*/postgresql.conf', { cwd: settingsRoot }).map(dirname).toSorted();
 
 export const configOf = (cluster: string): string => join(settingsRoot, cluster, 'postgresql.conf');
@@ -20,25 +20,31 @@ export const configOf = (cluster: string): string => join(settingsRoot, cluster,
 export const readSetting = (server: Pick<LocalServer, 'owner' | 'bin' | 'config'>, name: string): string =>
   runAs(server.owner, [join(server.bin, 'postgres'), '-C', name, '-c', `config_file=${server.config}`]);
 
-/** The recipe's parameters for a database cluster such as `15/main`. */
-export function describeCluster(wanted: string | undefined): readonly string[] {
+/** A database cluster such as `15/main`, and the recipe's parameters for it. Undefined if PostgreSQL is not installed. */
+export function describeCluster(
+  wanted: string | undefined,
+): { readonly cluster: string; readonly recipe: readonly string[]; readonly server: LocalServer } | undefined {
   const installed = installedClusters();
   const cluster = wanted ?? (installed.length === 1 ? installed[0] : undefined);
-  if (installed.length === 0)
-    throw new SystoleError('notFound', `${settingsRoot} has no database cluster; install the package postgresql`);
+  if (installed.length === 0) return undefined;
   if (cluster === undefined || !installed.includes(cluster))
     throw new SystoleError('invalid', `specify --cluster with one of: ${installed.join(', ')}`);
   const [version = '', name = ''] = cluster.split('/');
   if (Number(version) < oldestPostgresql)
     throw new SystoleError('refused', `PostgreSQL ${version} is too old; upgrade to ${oldestPostgresql} or later`);
-  const server = { owner: 'postgres', bin: `/usr/lib/postgresql/${version}/bin`, config: configOf(cluster) };
-  const port = readSetting(server, 'port');
-  return [
-    `version=${version}`,
-    `cluster=${name}`,
-    `pgdata=${readSetting(server, 'data_directory')}`,
-    ...(port === '5432' ? [] : [`port=${port}`]),
-  ];
+  const files = { owner: 'postgres', bin: `/usr/lib/postgresql/${version}/bin`, config: configOf(cluster) };
+  const [port, data] = [readSetting(files, 'port'), readSetting(files, 'data_directory')];
+  return {
+    cluster,
+    recipe: [`version=${version}`, `cluster=${name}`, `pgdata=${data}`, ...(port === '5432' ? [] : [`port=${port}`])],
+    server: {
+      ...serverOf(new Map()),
+      ...files,
+      port,
+      data,
+      logfile: `/var/log/postgresql/postgresql-${version}-${name}.log`,
+    },
+  };
 }
 
 export const readHba = (server: LocalServer): string => readConfig(server, readSetting(server, 'hba_file'));
@@ -55,11 +61,9 @@ export function editHba(server: LocalServer, edit: (text: string) => string): vo
 const listenFile = ({ config }: LocalServer): string => join(dirname(config), 'conf.d', 'systole.conf');
 
 /** The floating IP address is added while the server is running, so only a wildcard includes it. */
-export function listensEverywhere(server: LocalServer): boolean {
+export function listensEverywhere(server: LocalServer, setting = readSetting(server, 'listen_addresses')): boolean {
   const wildcards = ['*', server.address.includes(':') ? '::' : '0.0.0.0'];
-  return readSetting(server, 'listen_addresses')
-    .split(',')
-    .some((address) => wildcards.includes(address.trim()));
+  return setting.split(',').some((address) => wildcards.includes(address.trim()));
 }
 
 export function listenEverywhere(server: LocalServer): void {

@@ -3,14 +3,23 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { dirname, join } from 'node:path';
 import type { Client, ReplicationLogin } from '@systole/api';
 import { defined, SystoleError } from '@systole/kernel';
-import type { PairMember, PrimarySetup, StandbySetup, Task, VolumeTask } from '@systole/procedures/task';
+import type { PairMember, PrimarySetup, ServerRepair, StandbySetup, Task, VolumeTask } from '@systole/procedures/task';
+import { overwriteProblems } from '@systole/services/postgresql/checks';
 import { standbyRules, withoutRules, withRules, withTlsOnly } from '@systole/services/postgresql/hba';
 import { agentDirectories } from './agent-state.ts';
-import { disableUnit, editHba, listenEverywhere, readHba, restoreStandAlone, stopUnit } from './debian.ts';
-import { isRunning, type LocalServer, query, runAs, serverOf, stop, whileRunning } from './local-server.ts';
+import { disableUnit, editHba, listenEverywhere, readHba, readSetting, restoreStandAlone, stopUnit } from './debian.ts';
+import { askPrimary, isRunning, type LocalServer, query, runAs, serverOf, stop, whileRunning } from './local-server.ts';
 import { accessOf } from './own-address.ts';
-import { dropUser, provideUser, replacePassword, storedPassword, storePassword } from './replication-user.ts';
+import {
+  allowRewind,
+  dropUser,
+  provideUser,
+  replacePassword,
+  storedPassword,
+  storePassword,
+} from './replication-user.ts';
 import { startupErrors } from './startup-check.ts';
+import { storedContents, surveyServer } from './survey.ts';
 import { awaitTls } from './tls.ts';
 
 export interface TaskHost {
@@ -19,10 +28,8 @@ export interface TaskHost {
   readonly state: string;
 }
 
-export async function runTask(
-  task: Exclude<Task, VolumeTask>,
-  host: TaskHost,
-): Promise<ReplicationLogin | readonly string[] | void> {
+export async function runTask(task: Exclude<Task, VolumeTask>, host: TaskHost): Promise<object | void> {
+  if (task.name === 'postgresql-survey') return surveyServer(task.input);
   const server = serverOf(new Map(Object.entries(task.input.parameters)));
   switch (task.name) {
     case 'postgresql-read-login':
@@ -46,6 +53,10 @@ export async function runTask(
       stopUnit(server);
       if (task.input.before.isRunning) stop(server);
       return disableUnit(server);
+    case 'postgresql-repair':
+      return await repair(server, task.input, host);
+    case 'postgresql-allow-rewind':
+      return allowRewind(server);
     case 'postgresql-await-tls':
       return await awaitTls(server);
     case 'postgresql-require-tls':
@@ -68,7 +79,7 @@ function readableHba(server: LocalServer): string | undefined {
 }
 
 /** Stores the other node's password on this one. */
-export async function fetchLogin(
+async function fetchLogin(
   client: Client,
   server: LocalServer,
   { resource, peer }: Pick<PairMember, 'resource' | 'peer'>,
@@ -83,6 +94,10 @@ const savedHba = ({ resource, startedAt }: StandbySetup, { state }: TaskHost): s
   join(state, 'postgresql', `${resource}-${startedAt}.pg_hba.conf`);
 
 async function prepareStandby(server: LocalServer, setup: StandbySetup, host: TaskHost): Promise<void> {
+  // The server may have been used since the survey.
+  const contents = setup.isReplaced === true ? storedContents(server) : [];
+  const [problem] = overwriteProblems({ data: server.data, primary: setup.peer, contents });
+  if (problem !== undefined) throw new SystoleError('refused', problem);
   const own = readHba(server);
   const saved = savedHba(setup, host);
   const save = (): void => {
@@ -90,11 +105,30 @@ async function prepareStandby(server: LocalServer, setup: StandbySetup, host: Ta
     writeFileSync(saved, own, { flush: true, mode: 0o600 });
   };
   const { hba = own } = await fetchLogin(host.client, server, setup);
+  const login = askPrimary(server, 'replication=true', 'IDENTIFY_SYSTEM');
+  if (!login.ok)
+    throw new SystoleError(
+      'failed',
+      `the standby cannot connect to ${server.address}, port ${server.port}: ${login.error}; check the firewall of ${setup.peer}`,
+    );
   const wanted = standbyRules(own, hba, { ...accessOf(server), user: server.user });
   // A repeated run finds the file already changed, and must not replace the saved one.
   if (wanted !== own) save();
   editHba(server, () => wanted);
   listenEverywhere(server);
+}
+
+async function repair(server: LocalServer, { rules, ...member }: ServerRepair, host: TaskHost): Promise<void> {
+  if (rules === undefined) {
+    const { hba } = await fetchLogin(host.client, server, member);
+    editHba(server, (own) => standbyRules(own, hba ?? own, { ...accessOf(server), user: undefined }));
+    stopUnit(server);
+  } else {
+    provideUser(server);
+    editHba(server, (text) => withRules(text, rules));
+  }
+  if (!readSetting(server, 'listen_addresses').includes(server.address)) listenEverywhere(server);
+  disableUnit(server);
 }
 
 function restorePrimary(server: LocalServer, { resource, before, rules, hasRole, standbyNames }: PrimarySetup): void {

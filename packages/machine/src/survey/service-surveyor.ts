@@ -38,6 +38,7 @@ interface Job {
 
 export class ServiceSurveyor {
   readonly storage = new SlowReplies<StorageSurvey>({ waitMs: replyWithinMs, replayMs: storageKeptMs });
+  readonly databases = new SlowReplies<object>({ waitMs: replyWithinMs, replayMs: storageKeptMs });
   readonly #self: string;
   readonly #places: AgentPlaces;
   readonly #sockets: Pick<SocketFinder, 'socketsOf'> | undefined;

@@ -1,14 +1,7 @@
 /** Decides whether a server is ready for `postgresql setup`, before anything is changed or stopped. */
 import { formatBytes } from '@systole/kernel';
+import type { Verdict } from '@systole/procedures/task';
 import { admitsClients, rulesWithoutScram, trustingRules, withTlsOnly } from './hba.ts';
-
-export interface Verdict {
-  /** Each says what is wrong and how to fix it. */
-  readonly problems: readonly string[];
-  /** Problems that `--force` accepts. */
-  readonly risks: readonly string[];
-  readonly warnings: readonly string[];
-}
 
 export interface PrimaryFacts {
   readonly user: string;
@@ -72,7 +65,7 @@ export function checkPrimary(facts: PrimaryFacts): Verdict {
   const trusting = facts.opensAddresses ? trustingRules(hba) : [];
   return {
     problems: [
-      ...when(facts.isInRecovery, 'the server is a standby or in recovery; run this command on its primary first'),
+      ...when(facts.isInRecovery, 'the server is a standby or in recovery; select its primary with --data-from'),
       ...facts.fileErrors.map((error) => `the server would not start again: ${error}`),
       ...when(
         configured['wal_level'] === 'minimal',
@@ -178,31 +171,32 @@ export interface StandbyFacts {
   readonly primary: string;
   /** What this node's server has that a new one would not. */
   readonly contents: readonly string[];
-  /** Why this node cannot open a replication connection to the primary. */
-  readonly loginProblem: string | undefined;
-  /** Undefined if the replication user may not connect to the database `postgres`. */
-  readonly primaryBytes: number | undefined;
+  readonly primaryBytes: number;
   /** In the file systems of the data directory and the tablespaces. */
   readonly freeBytes: number;
   /** The locations of the primary's tablespaces that the server's user cannot write or create here. */
   readonly unusableTablespaces: readonly string[];
-  readonly hasSameRules: boolean;
 }
 
+export const listContents = (contents: readonly string[]): string =>
+  `${contents.slice(0, 3).join(', ')}${contents.length > 3 ? ' and more' : ''}`;
+
+export const overwriteProblems = ({
+  data,
+  primary,
+  contents,
+}: Pick<StandbyFacts, 'data' | 'primary' | 'contents'>): readonly string[] =>
+  when(
+    contents.length > 0,
+    `the server contains ${listContents(contents)}, which a copy from ${primary} would destroy; stop it, and move ${data} away`,
+  );
+
 export function checkStandby(facts: StandbyFacts): Verdict {
-  const { data, primary, contents, loginProblem, primaryBytes, freeBytes } = facts;
-  const listed = `${contents.slice(0, 3).join(', ')}${contents.length > 3 ? ' and more' : ''}`;
-  const neededBytes = (primaryBytes ?? 0) + freeBytesMin;
+  const { primaryBytes, freeBytes } = facts;
+  const neededBytes = primaryBytes + freeBytesMin;
   return {
     problems: [
-      ...when(
-        contents.length > 0,
-        `the server contains ${listed}, which a copy from ${primary} would destroy; stop it, and move ${data} away`,
-      ),
-      ...when(
-        loginProblem !== undefined,
-        `cannot connect to the primary: ${loginProblem}; check the firewall, and run this command on ${primary} first`,
-      ),
+      ...overwriteProblems(facts),
       ...facts.unusableTablespaces.map(
         (path) => `the primary has a tablespace at ${path}; create that directory: install -d -o postgres ${path}`,
       ),
@@ -212,15 +206,6 @@ export function checkStandby(facts: StandbyFacts): Verdict {
       freeBytes < neededBytes,
       `the copy needs ${formatBytes(neededBytes)} of disk space, but only ${formatBytes(freeBytes)} are free`,
     ),
-    warnings: [
-      ...when(
-        loginProblem === undefined && primaryBytes === undefined,
-        'the replication user cannot connect to the database postgres, so every rejoin needs a full copy instead of pg_rewind',
-      ),
-      ...when(
-        !facts.hasSameRules,
-        `pg_hba.conf differs from that on ${primary}, so clients may be unable to log in after a failover`,
-      ),
-    ],
+    warnings: [],
   };
 }

@@ -3,12 +3,16 @@ import type { Step } from '@systole/procedures/driven-steps';
 import type { Kinds } from '@systole/procedures/driven/advance';
 import { withDeployFailure } from './deploy-failures.ts';
 import {
+  conversionSteps,
   encryptionSteps,
   type NewPrimary,
   type NewStandby,
+  type PairConversion,
   type PairEncryption,
+  type PairRepair,
   type PasswordRotation,
   primarySteps,
+  repairSteps,
   rotationSteps,
   standbySteps,
 } from './postgresql.ts';
@@ -31,6 +35,10 @@ function stepsOf(kind: string, input: unknown, holder: string): readonly Step[] 
       return primarySteps(input as NewPrimary, holder);
     case 'postgresql-standby':
       return standbySteps(input as NewStandby, holder);
+    case 'postgresql-repair':
+      return repairSteps(input as PairRepair);
+    case 'postgresql-convert':
+      return conversionSteps(input as PairConversion);
     case 'postgresql-encrypt':
       return encryptionSteps(input as PairEncryption);
     case 'postgresql-password':

@@ -1,15 +1,26 @@
-/** The steps of `postgresql setup` on each of the two nodes, and of `postgresql rotate-password` and `encrypt`. */
+/** The steps of `postgresql setup`, `rotate-password` and `encrypt`. */
 import { type Change, type Procedure, resourceIdOf } from '@systole/cib';
 import { configuredNames } from '@systole/diagnostics/findings/part-names';
 import type { Draft } from '@systole/language/draft/draft';
 import type { Item } from '@systole/language/model/items';
 import { readValues, withValue } from '@systole/language/model/values';
 import { observedRows } from '@systole/pe';
-import { applying, editing, type Situation, type Step, stopAndRemove } from '@systole/procedures/driven-steps';
+import {
+  applying,
+  areStopped,
+  editing,
+  type Situation,
+  type Step,
+  stopAndRemove,
+} from '@systole/procedures/driven-steps';
 import { failedTakeovers, stateOf } from '@systole/procedures/services';
-import type { PairMember, PrimarySetup, ServerSetup, StandbySetup } from '@systole/procedures/task';
+import type { PairMember, PrimarySetup, ServerRepair, ServerSetup, StandbySetup } from '@systole/procedures/task';
 
 export interface NewPrimary {
+  /** By default, the node of the command. */
+  readonly node?: string;
+  /** Follows in the same procedure, so that a failure restores both servers. */
+  readonly standby?: NewStandby;
   readonly server: PrimarySetup;
   readonly clone: string;
   readonly address: string;
@@ -22,8 +33,23 @@ export interface NewPrimary {
 }
 
 export interface NewStandby {
+  /** By default, the node of the command. */
+  readonly node?: string;
   readonly server: StandbySetup;
   /** Lets the cluster start the server, and replace its data. */
+  readonly change: Change;
+}
+
+export interface PairRepair {
+  /** The primary comes first. */
+  readonly servers: readonly { readonly node: string; readonly input: ServerRepair }[];
+  /** The clone, if its servers must restart to listen on the floating IP address. */
+  readonly restarts?: string;
+}
+
+/** Converts a pair with the parameter `rep_mode`. */
+export interface PairConversion extends PairMember {
+  readonly primary: string;
   readonly change: Change;
 }
 
@@ -55,8 +81,8 @@ const stopServer = (input: ServerSetup, node: string): Step => ({
 
 const restoring = { text: 'restoring the stand-alone server', timeoutMs: serverTimeoutMs };
 
-export function primarySteps(setup: NewPrimary, node: string): readonly Step[] {
-  const { server, clone, address, change } = setup;
+export function primarySteps(setup: NewPrimary, holder: string): readonly Step[] {
+  const { server, clone, address, change, standby, node = holder } = setup;
   return [
     {
       text: 'preparing the server for replication',
@@ -79,6 +105,7 @@ export function primarySteps(setup: NewPrimary, node: string): readonly Step[] {
       until: (situation, procedure) => isServing(situation, procedure, setup, node),
       timeoutMs: promotionTimeoutMs,
     },
+    ...(standby === undefined ? [] : standbySteps(standby, holder)),
   ];
 }
 
@@ -118,15 +145,44 @@ function removePair(draft: Draft, { server: { resource }, clone, address, proper
 }
 
 /** The copy itself can take hours, so it is left to the agent, and does not hold up other procedures. */
-export const standbySteps = ({ server, change }: NewStandby, node: string): readonly Step[] => [
-  {
-    text: 'preparing the server for replication',
+export function standbySteps(standby: NewStandby, holder: string): readonly Step[] {
+  const { server, change, node = holder } = standby;
+  return [
+    {
+      text: 'preparing the server for replication',
+      node,
+      task: { name: 'postgresql-prepare-standby', input: server },
+      undo: [{ ...restoring, node, task: { name: 'postgresql-restore-standby', input: server } }],
+    },
+    stopServer(server, node),
+    { text: 'adding the standby to the pair', edit: applying(change) },
+  ];
+}
+
+export function repairSteps({ servers, restarts }: PairRepair): readonly Step[] {
+  const repairs = servers.map(({ node, input }): Step => ({
+    text: `updating the server on ${node}`,
     node,
-    task: { name: 'postgresql-prepare-standby', input: server },
-    undo: [{ ...restoring, node, task: { name: 'postgresql-restore-standby', input: server } }],
-  },
-  stopServer(server, node),
-  { text: 'adding the standby to the pair', edit: applying(change) },
+    task: { name: 'postgresql-repair', input },
+    remains: 'Fix the cause, and run "systole postgresql setup" again.',
+  }));
+  if (restarts === undefined) return repairs;
+  const text = `restarting ${restarts}`;
+  const setRole = (role?: string) =>
+    editing((draft) => draft.update(withValue(draft.need(restarts), 'meta', 'target-role', role)));
+  const resources = servers.map(({ input }) => input.resource);
+  const remains = `To start the database again, run "systole resource start ${restarts}".`;
+  return [
+    ...repairs,
+    { text, edit: setRole('Stopped'), remains },
+    { text, until: (situation) => areStopped(situation, resources), timeoutMs: serverTimeoutMs },
+    { text, edit: setRole() },
+  ];
+}
+
+export const conversionSteps = ({ primary, change, ...input }: PairConversion): readonly Step[] => [
+  { text: 'allowing pg_rewind', node: primary, task: { name: 'postgresql-allow-rewind', input } },
+  { text: 'enabling automatic rejoin', edit: applying(change) },
 ];
 
 /** Established connections stay open, so replication continues while the nodes have different passwords. */

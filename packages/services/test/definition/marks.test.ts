@@ -96,7 +96,7 @@ describe('the marks of a service', () => {
   });
 
   test('are written for a PostgreSQL pair', () => {
-    const pair = withNewPair(new Draft(configured('node n1\nnode n2')), 'n1', { ip: '10.0.0.9' }, []).finish();
+    const pair = withNewPair(new Draft(configured('node n1\nnode n2')), ['n1', 'n2'], { ip: '10.0.0.9' }, []).finish();
     const tied = configured('primitive p Dummy\nclone c p\ncolocation near 10: address c', pair);
     expect(members(tied)).toEqual({ database: 'database address', c: 'c' });
   });

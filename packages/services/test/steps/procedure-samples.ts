@@ -146,6 +146,17 @@ export const samples: readonly Sample[] = [
   { kind: 'service-replicate', cib: plain, input: setup },
   { kind: 'service-replace-copy', cib: replicated, input: replacement },
   { kind: 'postgresql-primary', cib: empty, input: primary },
+  {
+    kind: 'postgresql-primary',
+    cib: empty,
+    input: { ...primary, standby: { ...standby, node: 'n2', change: { edits: [] } } },
+  },
+  {
+    kind: 'postgresql-repair',
+    cib: withAgents(pair),
+    input: { servers: [{ node: 'n1', input: member }], restarts: 'store' },
+  },
+  { kind: 'postgresql-convert', cib: empty, input: { ...rotation, change: changeOf(empty, ...pair) } },
   { kind: 'postgresql-standby', cib: empty, input: standby },
   { kind: 'postgresql-password', cib: empty, input: rotation },
   { kind: 'postgresql-encrypt', cib: withAgents(pair), input: { ...rotation, before: null } },

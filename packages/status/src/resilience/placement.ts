@@ -240,7 +240,7 @@ function obstacleFix(
       );
       if (volume !== undefined) return absentCopyFix(volume, report, node);
       if (isOutsidePair(cib.configuration, resource, node, constraint)) return absentPeerFix(cib, report, resource);
-      if (constraint.endsWith(notSetUp('', node))) return `add the standby: on ${node}, run: systole postgresql setup`;
+      if (constraint.endsWith(notSetUp('', node))) return 'add the standby: systole postgresql setup';
       const left = temporaryConstraint(constraint);
       return left === undefined ? edit : `remove the ban: ${sh`systole resource clear ${left.resource}`}`;
     }

@@ -1,5 +1,4 @@
 /** The options of `postgresql setup` that describe a new pair. For an existing one, they must be true already. */
-import { postgresqlPairs } from '@systole/admission/lint/postgresql';
 import { parseBoolean } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
 import type { Draft } from '@systole/language/draft/draft';
@@ -35,31 +34,36 @@ function howToMove(draft: Draft, resource: string, node: string): string {
   const address = addressOf(draft, readValue(server, 'parameters', 'master_ip'));
   return [
     'To replace a lost machine under the same name, which causes no outage, see "systole help cluster replace".',
-    `To use ${node} instead, create the pair again. This keeps the data, and restarts the database. On the primary, run:`,
+    `To use ${node} instead, create the pair again. This keeps the data, and restarts the database:`,
     sh`  systole --wait resource stop ${clone}`,
     `  systole --wait configure delete ${shellWords([clone, resource, address?.id ?? []].flat())}`,
     `  systole postgresql setup ${shellWords([...optionsOf(server, clone, address), '--standby', node])}`,
-    `Then run "systole postgresql setup" on ${node}.`,
   ].join('\n');
 }
 
-/** @param standby The node of the pair that is not its primary. @throws SystoleError if an option would have no effect. */
-export function refuseOtherOptions(draft: Draft, pair: Pair, standby: string, options: SetupOptions): void {
+/** @param standby The node that is not the primary, if the roles matter. @throws SystoleError if an option would have no effect. */
+export function refuseOtherOptions(draft: Draft, pair: Pair, standby: string | undefined, options: SetupOptions): void {
   const { primitive, clone, self, peer } = pair;
   const refusal = (text: string): SystoleError => new SystoleError('refused', text);
   const ip = readValue(primitive, 'parameters', 'master_ip');
   const [wantedIp = ip, prefix] = options.ip?.split('/') ?? [];
   if (wantedIp !== ip)
-    throw refusal(`${primitive.id} already uses the address ${ip}; omit --ip, or select another server with --cluster`);
-  if (options.name !== undefined && idsFor(options)[0] !== clone)
-    throw refusal(`this server already belongs to ${clone}; omit --name, or select another server with --cluster`);
-  if (options.standby !== undefined && options.standby !== standby) {
     throw refusal(
-      [self, peer].includes(options.standby)
-        ? sh`${options.standby} is the primary; for a switchover, run: systole resource move ${clone} ${standby}`
-        : `${clone} runs on ${self} and ${peer}, and --standby cannot change that.\n${howToMove(draft, primitive.id, options.standby)}`,
+      `${clone} already uses the address ${ip}, which cannot be changed; for another server, specify its --cluster`,
     );
+  if ((options.name ?? clone) !== clone)
+    throw refusal(`this server already belongs to ${clone}; omit --name, or select another server with --cluster`);
+  for (const option of ['standby', 'data-from'] as const) {
+    const node = options[option];
+    if (node !== undefined && node !== self && node !== peer)
+      throw refusal(
+        `${clone} runs on ${self} and ${peer}, and --${option} cannot change that.\n${howToMove(draft, primitive.id, node)}`,
+      );
   }
+  if (standby !== undefined && (options.standby ?? standby) !== standby)
+    throw refusal(
+      sh`${options.standby ?? ''} is the primary; for a switchover, run: systole resource move ${clone} ${standby}`,
+    );
   const address = addressOf(draft, ip);
   for (const [name, value] of Object.entries({ cidr_netmask: prefix, nic: options.nic })) {
     if (value !== undefined && (address === undefined || readValue(address, 'parameters', name) !== value))
@@ -71,18 +75,4 @@ export function refuseOtherOptions(draft: Draft, pair: Pair, standby: string, op
     throw refusal(
       sh`--no-tls applies to a new pair; for this one, run: systole resource param ${primitive.id} set require_tls false`,
     );
-}
-
-/** @throws SystoleError if the operator seems to want this node in a pair of two other nodes. */
-export function refuseThirdNode(draft: Draft, self: string, { ip }: SetupOptions): void {
-  const pair = postgresqlPairs(draft.finish()).find(
-    ({ nodes, parameters }) =>
-      !nodes.includes(self) && (ip === undefined || ip.split('/')[0] === parameters.get('master_ip')),
-  );
-  if (pair === undefined) return;
-  throw new SystoleError(
-    'refused',
-    `${pair.id} runs on ${pair.nodes.join(' and ')}, and cannot have a third server. For a separate pair, specify another address with --ip.\n` +
-      howToMove(draft, pair.id, self),
-  );
 }

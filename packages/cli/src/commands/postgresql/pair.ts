@@ -21,27 +21,31 @@ export interface Pair {
   readonly isWrapper: boolean;
 }
 
-/** The pair that has a server on this node. `cluster` selects one of several. */
-export function findPair(draft: Draft, self: string, cluster: string | undefined): Pair | undefined {
-  const pairs = draft.items.flatMap((primitive): readonly Pair[] => {
+/** Each pair as seen from each of its nodes. `cluster` selects the database cluster. */
+export const pairsIn = (draft: Draft, cluster?: string): readonly Pair[] =>
+  draft.items.flatMap((primitive): readonly Pair[] => {
     if (primitive.kind !== 'primitive') return [];
     const { agent } = primitive.value;
     const parameters = readValues(primitive, 'parameters');
     const nodes = parameters.get('node_list')?.trim().split(/\s+/) ?? [];
     const server = serverOf(parameters);
-    if (agent?.provider !== 'systole' || agent.type !== 'pgsql' || !nodes.includes(self)) return [];
+    if (agent?.provider !== 'systole' || agent.type !== 'pgsql' || nodes.length !== 2) return [];
     if (cluster !== undefined && server.config !== configOf(cluster)) return [];
-    const peers = nodes.filter((node) => node !== self);
-    const [peer] = peers;
-    if (peer === undefined || peers.length > 1)
-      throw new SystoleError('refused', `this command supports two nodes, but ${primitive.id} has ${nodes.length}`);
     const clone = draft.containerOf(primitive.id)?.id ?? primitive.id;
-    return [{ primitive, clone, self, peer, server, isWrapper: parameters.has('rep_mode') }];
+    const common = { primitive, clone, server, isWrapper: parameters.has('rep_mode') };
+    return nodes.map((self, index) => ({ ...common, self, peer: nodes[1 - index] ?? '' }));
   });
+
+/** The pair that has a server on this node. `cluster` selects one of several. */
+export function findPair(draft: Draft, self: string, cluster: string | undefined): Pair | undefined {
+  const pairs = pairsIn(draft, cluster).filter((pair) => pair.self === self);
   if (pairs.length > 1)
     throw new SystoleError('invalid', `${self} has several PostgreSQL resources; specify --cluster`);
   return pairs[0];
 }
+
+export const seenFrom = (pair: Pair, node: string): Pair =>
+  node === pair.self ? pair : { ...pair, self: pair.peer, peer: pair.self };
 
 export const memberOf = ({ primitive, peer }: Pair): PairMember => ({
   resource: primitive.id,

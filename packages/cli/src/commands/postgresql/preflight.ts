@@ -1,95 +1,61 @@
-/** Gathers the facts about this node's server that `postgresql setup` checks, and reports the verdict. */
-import { existsSync, statfsSync, statSync } from 'node:fs';
-import { dirname } from 'node:path';
+/** Has the members inspect their PostgreSQL servers, and reports the verdict. */
+import { randomUUID } from 'node:crypto';
+import type { PostgresqlSurveyRequest } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
-import { listensEverywhere, readSetting } from '@systole/machine/postgresql/debian';
-import {
-  askPrimary,
-  asRunning,
-  contentsOf,
-  hasDatabase,
-  type LocalServer,
-  mayWrite,
-  query,
-  whileRunning,
-} from '@systole/machine/postgresql/local-server';
-import { hasUser, storedPassword } from '@systole/machine/postgresql/replication-user';
-import { startupErrors } from '@systole/machine/postgresql/startup-check';
-import {
-  checkedSettings,
-  type PrimaryFacts,
-  type StandbyFacts,
-  type Verdict,
-} from '@systole/services/postgresql/checks';
+import { refused } from '@systole/procedures/run';
+import type { PostgresqlAnswers, Verdict } from '@systole/procedures/task';
 import type { Context } from '../../shell/context.ts';
-import type { Pair } from './pair.ts';
+import { survey } from '../../shell/survey.ts';
+import { memberOf, type Pair } from './pair.ts';
 
-type ServerFacts = Pick<
-  PrimaryFacts,
-  'isInRecovery' | 'running' | 'senders' | 'slots' | 'logicalSlots' | 'tablespaces'
-> & { readonly standbyNames: string | null };
+type Question = PostgresqlSurveyRequest['question'];
+type Details = Omit<PostgresqlSurveyRequest, 'id' | 'question'>;
 
-const tablespaces = `ARRAY(SELECT pg_tablespace_location(oid) FROM pg_tablespace WHERE pg_tablespace_location(oid) LIKE '/%')`;
+type Reply<Asked extends Question> = { readonly node: string } & (
+  | { readonly answer: PostgresqlAnswers[Asked]; readonly problem?: undefined }
+  | { readonly answer?: undefined; readonly problem: string }
+);
 
-const primaryQuery = `SELECT json_build_object(
-  'isInRecovery', pg_is_in_recovery(),
-  'running', json_build_object('wal_level', current_setting('wal_level')),
-  'senders', (SELECT count(*) FROM pg_stat_replication),
-  'slots', (SELECT count(*) FROM pg_replication_slots WHERE slot_name <> 'systole_standby'),
-  'logicalSlots', ARRAY(SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical'),
-  'tablespaces', ${tablespaces},
-  'standbyNames', (SELECT max(setting) FROM pg_file_settings
-    WHERE name = 'synchronous_standby_names' AND sourcefile LIKE '%/postgresql.auto.conf'))`;
-
-export function inspectPrimary(server: LocalServer, hba: string): PrimaryFacts & ServerFacts {
-  const { user, data } = server;
-  const configured = Object.fromEntries(checkedSettings.map((name) => [name, readSetting(server, name)]));
-  return whileRunning(server, () => ({
-    ...(JSON.parse(query(server, primaryQuery)) as ServerFacts),
-    user,
-    data,
-    configured,
-    fileErrors: startupErrors(server),
-    hba,
-    freeBytes: freeBytesIn([data]),
-    hasRole: hasUser(server),
-    hasPassword: storedPassword(server) !== undefined,
-    opensAddresses: !listensEverywhere(server),
-    isTlsRequired: server.isTlsRequired,
-  }));
+/** Returns one reply for each of the nodes. */
+export async function askServers<Asked extends Question>(
+  context: Context,
+  question: Asked,
+  details: Details,
+): Promise<readonly Reply<Asked>[]> {
+  const request = { name: details.resource, postgresql: { ...details, question, id: randomUUID() } };
+  // The daemons limit the time of an inspection.
+  for (;;) {
+    const { nodes, missing } = await survey(context, request);
+    const asked = nodes.filter(({ node }) => details.nodes.includes(node));
+    if (asked.some(({ postgresql }) => postgresql === undefined)) continue;
+    return details.nodes.map((node) => {
+      const answer = asked.find((one) => one.node === node)?.postgresql as PostgresqlAnswers[Asked] | undefined;
+      const problem = missing.find((one) => one.node === node)?.reason ?? 'it is offline';
+      return answer === undefined ? { node, problem } : { node, answer };
+    });
+  }
 }
 
-const sourceQuery = `SELECT json_build_object('tablespaces', ${tablespaces},
-  'bytes', (SELECT sum(pg_database_size(oid)) FROM pg_database WHERE has_database_privilege(oid, 'CONNECT')))`;
-
-/** @param isReplaced The node's data will be replaced with a copy. */
-export function inspectStandby(
-  server: LocalServer,
-  isReplaced: boolean,
-): Omit<StandbyFacts, 'primary' | 'hasSameRules'> {
-  const login = askPrimary(server, 'replication=true', 'IDENTIFY_SYSTEM');
-  const answer = login.ok ? askPrimary(server, 'dbname=postgres', sourceQuery) : login;
-  const source = answer.ok
-    ? (JSON.parse(answer.value) as { readonly tablespaces: readonly string[]; readonly bytes: number })
-    : undefined;
-  const locations = source?.tablespaces ?? [];
-  return {
-    data: server.data,
-    contents: isReplaced && hasDatabase(server) ? whileRunning(server, () => contentsOf(asRunning(server))) : [],
-    loginProblem: login.ok ? undefined : login.error,
-    primaryBytes: source?.bytes,
-    freeBytes: isReplaced ? freeBytesIn([server.data, ...locations]) : Infinity,
-    unusableTablespaces: locations.filter(
-      (path) => !path.startsWith(`${server.data}/`) && !mayWrite(server, nearestExisting(path)),
-    ),
-  };
+/** Asks the pair's node `self`. @throws SystoleError `refused` if it does not answer. */
+export async function askServer<Asked extends Question>(
+  context: Context,
+  question: Asked,
+  pair: Pair,
+  details: Pick<Details, 'networks' | 'tablespaces'> = {},
+): Promise<PostgresqlAnswers[Asked]> {
+  const { resource, parameters } = memberOf(pair);
+  const [reply] = await askServers(context, question, { ...details, resource, parameters, nodes: [pair.self] });
+  if (reply?.answer === undefined) throw refused(`cannot inspect PostgreSQL on ${pair.self}: ${reply?.problem}`);
+  return reply.answer;
 }
 
-const nearestExisting = (path: string): string => (existsSync(path) ? path : nearestExisting(dirname(path)));
-
-function freeBytesIn(paths: readonly string[]): number {
-  const byDevice = new Map(paths.map(nearestExisting).map((path) => [statSync(path).dev, statfsSync(path)]));
-  return [...byDevice.values()].reduce((sum, { bavail, bsize }) => sum + bavail * bsize, 0);
+/** Any member may have to continue the procedure. */
+export async function needOneRelease(context: Context): Promise<void> {
+  const { parts } = await context.client.gather('likeness');
+  if (new Set(parts.map(({ likeness }) => likeness?.['systole'])).size > 1)
+    throw refused(
+      'the members run different releases of Systole; finish the upgrade first (see "systole cluster diff")',
+    );
 }
 
 /** An older agent on the other node would ignore a new parameter. */

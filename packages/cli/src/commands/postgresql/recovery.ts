@@ -23,7 +23,8 @@ export async function readPair(context: Context, args: readonly string[]): Promi
   const [cib, report] = await Promise.all([liveCib(context), context.client.status()]);
   const draft = new Draft(cib.configuration);
   const pair = findPair(draft, report.node, cluster);
-  if (pair === undefined) throw new SystoleError('notFound', `${report.node} has no ocf:systole:pgsql resource`);
+  if (pair === undefined)
+    throw new SystoleError('notFound', `${report.node} has no ocf:systole:pgsql resource with two nodes`);
   if (pair.isWrapper) {
     throw new SystoleError(
       'refused',

@@ -11,40 +11,34 @@ import { fill, readParameters } from '@systole/services/recipes/recipe';
 import { postgresqlRecipe } from '@systole/services/recipes/services';
 import type { postgresqlSetupOptions } from '../../options/postgresql.ts';
 import type { OptionValues } from '../../shell/command-options.ts';
-import { UsageError } from '../../shell/failure.ts';
 import type { Pair } from './pair.ts';
 
 export type SetupOptions = OptionValues<typeof postgresqlSetupOptions>;
 
+export const networksOf = ({ allow }: SetupOptions): { readonly networks?: readonly string[] } =>
+  allow === undefined ? {} : { networks: allow.filter((one) => one !== 'none') };
+
 const recipeText = (words: readonly string[]): string =>
   fill(postgresqlRecipe, readParameters(postgresqlRecipe, words));
-
-function chooseStandby(members: readonly string[], self: string, wanted: string | undefined): string {
-  const others = members.filter((node) => node !== self);
-  const standby = wanted ?? (others.length === 1 ? others[0] : undefined);
-  if (others.length === 0) throw new SystoleError('refused', 'the cluster has only one node; join a second one first');
-  if (standby === undefined || !others.includes(standby))
-    throw new UsageError(`specify --standby with one of: ${others.join(', ')}`);
-  return standby;
-}
 
 /** The IDs of the clone, the server and the floating IP address. */
 export const idsFor = ({ name }: SetupOptions): readonly [string, string, string] =>
   name === undefined ? ['database', 'pgsql', 'address'] : [name, `${name}-server`, `${name}-ip`];
 
 /** Adds the recipe's resources. `server` has the recipe's parameters that describe the database cluster. */
-export function withNewPair(draft: Draft, self: string, options: SetupOptions, server: readonly string[]): Draft {
-  if (options.ip === undefined)
-    throw new UsageError('specify the floating IP address with --ip, on the node whose data you want to keep');
+export function withNewPair(
+  draft: Draft,
+  [self, standby]: readonly [primary: string, standby: string],
+  options: SetupOptions,
+  server: readonly string[],
+): Draft {
   const base = draft.finish();
-  const members = base.nodes.filter(({ type = 'member' }) => type === 'member').map(({ name }) => name);
-  const standby = chooseStandby(members, self, options.standby);
+  const members = base.nodes.map(({ name }) => name);
   const ids = idsFor(options);
   const taken = ids.find((id) => draft.find(id) !== undefined);
-  if (taken !== undefined)
-    throw new SystoleError('refused', `"${taken}" already exists; choose other names with --name`);
+  if (taken !== undefined) throw new SystoleError('refused', `"${taken}" already exists; choose another name`);
   const [clone, primitive, address] = ids;
-  const [ip, prefix = ''] = options.ip.split('/');
+  const [ip, prefix = ''] = options.ip?.split('/') ?? [];
   const text = recipeText([
     `id=${clone}`,
     `server_id=${primitive}`,

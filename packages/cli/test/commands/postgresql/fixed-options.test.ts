@@ -1,7 +1,7 @@
 /** No option of `postgresql setup` is ignored for a pair that already exists. */
 import { Draft } from '@systole/language/draft/draft';
 import { expect, test } from 'vitest';
-import { refuseOtherOptions, refuseThirdNode } from '../../../src/commands/postgresql/fixed-options.ts';
+import { refuseOtherOptions } from '../../../src/commands/postgresql/fixed-options.ts';
 import { findPair } from '../../../src/commands/postgresql/pair.ts';
 import type { SetupOptions } from '../../../src/commands/postgresql/resources.ts';
 import { configured } from '../../support.ts';
@@ -31,15 +31,10 @@ test.each<readonly [SetupOptions, string]>([
   [{ nic: 'eth0' }, 'resource param shop-ip set nic eth0'],
   [{ name: 'other' }, 'already belongs to shop'],
   [{ 'no-tls': true }, 'resource param shop-server set require_tls false'],
+  [{ 'data-from': 'n3' }, '--data-from cannot change that'],
   [{ standby: 'n1' }, 'resource move shop n2'],
   [{ standby: 'n3' }, 'configure delete shop shop-server shop-ip\n'],
-  [{ standby: 'n3' }, 'postgresql setup --ip 10.0.0.9/24 --nic eth1 --name shop --strict --standby n3\n'],
+  [{ standby: 'n3' }, 'postgresql setup --ip 10.0.0.9/24 --nic eth1 --name shop --strict --standby n3'],
 ])('%o is refused with "%s"', (options, text) => {
   expect(() => onPrimary(options)).toThrow(text);
-});
-
-test('a third node can only begin a pair with another address', () => {
-  for (const options of [{}, { ip: '10.0.0.9/24' }])
-    expect(() => refuseThirdNode(draft, 'n3', options)).toThrow('cannot have a third server');
-  expect(() => refuseThirdNode(draft, 'n3', { ip: '10.0.0.8' })).not.toThrow();
 });

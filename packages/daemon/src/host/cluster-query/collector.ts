@@ -30,6 +30,7 @@ import type { EventLog } from '../storage/event-log.ts';
 import type { Takeover } from '../takeover/takeover.ts';
 import { directorReports } from './director-reports.ts';
 import { nodeProfile, type NodeProfileParts } from './node-profile.ts';
+import { type DatabaseSource, surveyPostgresql } from './postgresql-survey.ts';
 import { readReplicationLogin } from './replication-login.ts';
 import { resourceLogs } from './resource-logs.ts';
 import { restartProblem } from './restart-problem.ts';
@@ -62,7 +63,8 @@ interface CollectorParts {
   readonly profile: NodeProfileParts;
   readonly takeover: Takeover;
   readonly standbyChecks: { readonly reply: () => Promise<GatheredPart['standby']> };
-  readonly surveyor: StorageSource & { readonly reply: (request: ServiceSurveyRequest) => Promise<ServiceSurvey> };
+  readonly surveyor: StorageSource &
+    DatabaseSource & { readonly reply: (request: ServiceSurveyRequest) => Promise<ServiceSurvey> };
   readonly reloader: { readonly reply: (request: ServiceReloadRequest) => Promise<GatheredPart['reload']> };
   readonly addressProber: Pick<AddressProber, 'test'>;
   readonly tasks: Pick<TaskRunner, 'query'>;
@@ -107,8 +109,12 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
     case 'standby':
       return await packStandby(await parts.standbyChecks.reply());
     case 'service':
-      return await Promise.all([parts.surveyor.reply(question.request), surveyStorage(parts, question.request)]).then(
-        ([service, storage]) => pack({ service: { ...service, ...storage } }),
+      return await Promise.all([
+        parts.surveyor.reply(question.request),
+        surveyStorage(parts, question.request),
+        surveyPostgresql(parts, question.request),
+      ]).then(
+        ([service, storage, postgresql]) => pack({ service: { ...service, ...storage, ...postgresql } }),
         (error: unknown) => pack({ problem: (error as Error).message }),
       );
     case 'reload':

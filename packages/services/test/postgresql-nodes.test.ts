@@ -1,0 +1,63 @@
+/** Which nodes a new PostgreSQL pair gets. */
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { type Candidate, chooseNodes, type Wishes } from '../src/postgresql/choose-nodes.ts';
+
+const server = { cluster: '15/main', recipe: [], contents: [], hasRecord: false };
+const states = {
+  empty: { server },
+  data: { server: { ...server, contents: ['the database shop'] } },
+  copy: { server: { ...server, contents: ['the data of the former resource pgsql'], hasRecord: true } },
+  offline: { problem: 'it is offline' },
+  missing: {},
+  drained: { server, isHeldBack: true },
+};
+type State = keyof typeof states;
+
+function choose(nodes: readonly State[], wishes: Wishes = {}): readonly string[] {
+  const candidates = nodes.map((state, index): Candidate => ({ node: `n${index + 1}`, ...states[state] }));
+  const { primary, standby } = chooseNodes(candidates, wishes);
+  return [primary, standby];
+}
+
+test.each<readonly [readonly State[], Wishes, string]>([
+  [['empty', 'empty', 'empty'], {}, 'n1 n2'],
+  [['empty', 'empty', 'empty'], { preferred: 'n3' }, 'n3 n1'],
+  [['empty', 'empty', 'data'], { preferred: 'n1' }, 'n3 n1'],
+  [['missing', 'drained', 'data', 'empty'], {}, 'n3 n4'],
+  [['data', 'offline', 'empty'], {}, 'n1 n3'],
+  [['data', 'data', 'empty'], { dataFrom: 'n2' }, 'n2 n3'],
+  [['empty', 'copy', 'copy'], { former: 'n3' }, 'n3 n2'],
+])('%j with %j gives %s', (nodes, wishes, pair) => {
+  expect(choose(nodes, wishes).join(' ')).toBe(pair);
+});
+
+test.each<readonly [readonly State[], Wishes, string]>([
+  [['data', 'data', 'empty'], { preferred: 'n1' }, 'cannot tell which node has the data'],
+  [['empty', 'empty', 'offline'], {}, 'n3: it is offline'],
+  [['copy', 'copy'], { former: 'n2', dataFrom: 'n1' }, 'n2 was the last primary'],
+  [['copy', 'offline', 'empty'], { former: 'n2' }, 'cannot set up the primary on n2'],
+  [['data', 'missing', 'offline'], {}, 'n2: PostgreSQL is not installed'],
+  [['missing', 'missing'], {}, 'install the package postgresql'],
+])('%j with %j is refused: %s', (nodes, wishes, text) => {
+  expect(() => choose(nodes, wishes)).toThrow(text);
+});
+
+test('unless the operator names a node, an empty primary is chosen only if no node can have data', async () => {
+  const anyState = fc.constantFrom(...(Object.keys(states) as State[]));
+  await fc.assert(
+    fc.property(fc.array(anyState, { minLength: 2, maxLength: 5 }), fc.constantFrom('n1', 'n2'), (nodes, preferred) => {
+      const others = nodes.filter((state) => ['data', 'copy', 'offline'].includes(state));
+      let primary: State | undefined;
+      try {
+        primary = nodes[Number(choose(nodes, { preferred })[0]?.slice(1)) - 1];
+      } catch (error) {
+        return void expect(error).toMatchObject({ code: 'refused' });
+      }
+      expect(
+        primary === 'data' || primary === 'copy' ? others.filter((state) => state !== 'offline').slice(1) : others,
+      ).toEqual([]);
+    }),
+    { seed: 1, numRuns: 500 },
+  );
+});
