@@ -15,7 +15,7 @@ const reviewed = {
     'getHealth',
     'isResourceHere',
   ],
-  filtered: ['getStatus', 'getCib', 'getConfiguration'],
+  filtered: ['getStatus', 'getCib', 'getConfiguration', 'listProcedures'],
   read: [
     'getResilience',
     'previewResilience',
@@ -36,6 +36,8 @@ const reviewed = {
     'cleanUp',
     'endConsoleSessions',
     'runTool',
+    'startProcedure',
+    'controlProcedure',
   ],
   // These change a node or the cluster, run programs, or reveal a key. A survey can stop and disable units.
   write: [

@@ -38,8 +38,10 @@ test('a new service that cannot be reached at its address is removed again', () 
   expect(textOf('add', { isUnreachable: true })).toMatch(/service add standby: rolled back[^]*listens only on/);
 });
 
-test('the command runs the same steps in a mixed cluster', () => {
-  expect(textOf('remove', { isDrivenByCommand: true })).toMatch(/service remove standby: deleting standby/);
+test.for(['add', 'remove'] as const)('the daemons finish a killed "service %s" during a reboot', (verb) => {
+  const reboot: Fault = { kind: 'operator', command: { type: 'reboot', node: 2, updateMs: 20_000, update: 'works' } };
+  const text = textOf(verb, { killedAfter: 1 }, [-8000, reboot]);
+  expect(text).toMatch(new RegExp(`service ${verb} standby: finished[^]*reboot of n2: finished`));
 });
 
 // A step of "add" lasts about 250 ms, and the restart of one instance about 2 s.

@@ -14,6 +14,7 @@ test('a secret is revealed only to compare it, or to search for it', () => {
 test("text is searched for secrets only if it is another program's output", () => {
   expect(matching(/\bwithout(?:Echoes|Credentials|LoggedSecrets)\(/)).toEqual([
     'admission/src/lint/own-agents.ts',
+    'cib/src/outcomes.ts',
     'cib/src/secret-echoes.ts',
     'cli/src/commands/report/masking.ts',
     'daemon/src/host/cluster-query/resource-logs.ts',

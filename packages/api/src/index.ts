@@ -16,6 +16,7 @@ export type { Permission, Route } from './route.ts';
 export type { JsonRouteId, ParametersOf, RequestOf, ResponseOf, RouteId, Versioned } from './routes.ts';
 export * from './shared-settings.ts';
 export type { FailoverRequirements, ServiceClients, ServiceData, ServiceInstance, ServiceRow } from './service-rows.ts';
+export * from './procedures.ts';
 export * from './service-reload.ts';
 export type { PostgresqlSurveyRequest } from './postgresql-survey.ts';
 export * from './service-survey.ts';

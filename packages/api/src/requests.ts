@@ -5,6 +5,7 @@ import { Ajv, type ValidateFunction } from 'ajv';
 import { Type } from 'typebox';
 import { consoleSchemas } from './console-requests.ts';
 import { consoleSettingsSchemas } from './console-settings.ts';
+import { procedureSchemas } from './procedures.ts';
 import { replicationLoginSchema } from './replication-login.ts';
 import { serviceReloadSchema } from './service-reload.ts';
 import { serviceSurveySchema } from './service-survey.ts';
@@ -283,6 +284,7 @@ export const requestSchemas = {
   replicationLogin: replicationLoginSchema,
   serviceReload: serviceReloadSchema,
   ...consoleSchemas,
+  ...procedureSchemas,
   ...consoleSettingsSchemas,
   empty: strictObject({}),
 } as const;

@@ -17,6 +17,7 @@ import type {
   SessionsRevoked,
 } from './console-settings.ts';
 import type { ConfigurationRow, HistoryTopic } from './history.ts';
+import type { ProcedureControlRequest, ProcedureRequest, Procedures } from './procedures.ts';
 import type { ReplicationLogin, ReplicationLoginRequest } from './replication-login.ts';
 import type {
   AttributesRequest,
@@ -480,6 +481,29 @@ export const routes = {
     permission: 'targets',
     request: body<RevokeSessionsRequest>('endPasses'),
     response: json<SessionsRevoked>(),
+  },
+  listProcedures: {
+    method: 'GET',
+    path: '/v1/procedures',
+    summary: 'List the procedures in progress, and the last outcome of each service and node',
+    permission: 'filtered',
+    response: json<Procedures>(),
+  },
+  startProcedure: {
+    method: 'POST',
+    path: '/v1/procedures/start',
+    summary: "Start a procedure, which the daemons execute with the caller's permissions",
+    permission: 'targets',
+    request: body<ProcedureRequest>('procedure'),
+    response: json<Empty>(),
+  },
+  controlProcedure: {
+    method: 'POST',
+    path: '/v1/procedures/control',
+    summary: 'Cancel, abandon or release a procedure that the daemons execute',
+    permission: 'targets',
+    request: body<ProcedureControlRequest>('procedureControl'),
+    response: json<Empty>(),
   },
   surveyService: {
     method: 'POST',

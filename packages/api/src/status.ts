@@ -111,9 +111,9 @@ export interface StatusReport {
   readonly reachability?: readonly ReachabilityRow[];
   /** A disruptive procedure that is in progress, such as the removal of a node. */
   readonly procedure?: Procedure;
-  /** The other procedures that are in progress, by run id. They change unrelated services. */
+  /** The other procedures that are in progress, by run id. They change unrelated services, or add or remove one during the procedure of a node. */
   readonly concurrent?: Readonly<Record<string, Procedure>>;
-  /** Procedures of unrelated services need not take turns, because all members are online and support that. */
+  /** Procedures of unrelated services need not take turns, because all members are known to support that. */
   readonly mayRunProceduresConcurrently?: boolean;
   /** Why configuration changes cannot be committed at the moment. Absent if they can. */
   readonly changesRefused?: string;

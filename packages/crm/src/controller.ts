@@ -111,6 +111,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       quorumReason: () => this.#quorum.reason,
       isQuorumHeldNow: () => this.#quorum.isHeldNow,
       isAgreed: () => this.#agreement.isReached,
+      supports: (gate: number) => this.supports(gate),
       post: (message: ControllerMessage) => this.#post(message),
       withdraw: (messageId: number) => this.#messageQueue.withdraw(messageId),
       wasSent: (messageId: number) => this.#messageQueue.wasSent(messageId),
@@ -273,6 +274,11 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   /** Whether every member has the behavior that a gate of `feature-set.ts` names. */
   supports(gate: number): boolean {
     return this.#agreement.commonFeatureSet >= gate;
+  }
+
+  /** Whether a node had that behavior when this daemon last saw it. */
+  wasSeenToSupport(node: string, gate: number): boolean {
+    return (this.#agreement.lastFeatureSetOf(node) ?? 0) >= gate;
   }
 
   /** Whether this node may act without quorum, because of `no-quorum-policy=ignore`. */

@@ -406,11 +406,18 @@ export class ClusterNode {
     return this.#crm.state.isSettled && !this.#operations.hasWork;
   }
 
-  /** Only for feature set 15, which could not read the CIB if it joined. The release of an offline member is unknown. */
+  /** Only for feature set 15, which would ignore `status.concurrent` if it joined. */
   get mayRunProceduresConcurrently(): boolean {
-    const isPresent = (node: string): boolean => this.#crm.state.members.some(({ name }) => name === node);
     const members = this.cib.configuration.nodes.filter(({ type = 'member' }) => type === 'member');
-    return this.#crm.supports(storesConcurrentProcedures) && members.every(({ name }) => isPresent(name));
+    return (
+      this.areMembersUpgraded &&
+      members.every(({ name }) => this.#crm.wasSeenToSupport(name, storesConcurrentProcedures))
+    );
+  }
+
+  /** Only for feature set 15. Offline members do not count. */
+  get areMembersUpgraded(): boolean {
+    return this.#crm.supports(storesConcurrentProcedures);
   }
 
   /** All that a busy cluster has left to do; undefined unless that is known. */

@@ -1,6 +1,6 @@
 /** `cluster cancel`: undoes what can be undone of a procedure, and releases its turn. */
 import { diff, type Procedure } from '@systole/cib';
-import { abandoned, cancelDriven } from './driven-command.ts';
+import { cancelDriven, control } from './driven-command.ts';
 import { isDriven } from './driven-record.ts';
 import { call, type Steps } from './host.ts';
 import { released } from './record.ts';
@@ -10,17 +10,18 @@ import { retrying, rollbackNotes, type Run } from './run.ts';
 export function* cancel(run: Run, procedure: Procedure): Steps<readonly string[]> {
   // Fails immediately without quorum, where an attempt would be repeated.
   yield* run.begin(procedure);
-  if (isDriven(procedure) && procedure.data?.['remains'] === undefined) return yield* cancelDriven(run, procedure);
+  if (isDriven(procedure)) {
+    if (procedure.data?.['remains'] === undefined) return yield* cancelDriven(run, procedure);
+    yield* control(procedure.runId, 'abandon');
+    return rollbackNotes(procedure);
+  }
   return yield* retrying(function* () {
-    const { cib } = yield* run.begin(procedure);
+    const { cib, wall } = yield* run.begin(procedure);
     const stored = cib.status.procedure;
     if (stored === undefined) return [];
     if (stored.restoresVotes === undefined) {
-      yield* call(
-        'change',
-        diff(cib, (isDriven(stored) ? abandoned : released)(cib, stored)),
-        `${stored.command}: cancelled`,
-      );
+      const after = released(cib, stored, { result: 'cancelled', now: wall });
+      yield* call('change', diff(cib, after), `${stored.command}: cancelled`);
       return rollbackNotes(stored);
     }
     // Votes are not in the CIB, so restoring them is a step of its own.

@@ -1,89 +1,65 @@
-/** The command's part of a driven procedure: it stores the procedure, reports its progress, and may cancel it. */
+/** The command's part of a driven procedure: it has the daemon begin the procedure, reports its progress, and may cancel it. */
+import type { ProcedureAction } from '@systole/api';
 import {
-  addProcedure,
-  type Cib,
   type Configuration,
   conflictingProcedures,
   describeProcedure,
-  diff,
+  outcomeOfRun,
   type Procedure,
   procedureOfRun,
+  type ProcedureOutcome,
   type Scope,
-  withoutRun,
-  withProcedure,
 } from '@systole/cib';
-import { invariant, SystoleError } from '@systole/kernel';
-import {
-  type DrivenClaim,
-  newProcedure,
-  type Progress,
-  progressOf,
-  startingStep,
-  startTimeoutS,
-  withProgress,
-} from './driven-record.ts';
-import { lifting } from './driven-steps.ts';
+import { defined, invariant, SystoleError } from '@systole/kernel';
+import { cancelled, type DrivenClaim, type Progress, progressOf, startingStep } from './driven-record.ts';
 import { call, type Observation, type Steps } from './host.ts';
 import { turnObstacle } from './obstacles.ts';
-import { type Claim, isOnline, refused, retrying, type Run, turnIsTaken } from './run.ts';
+import { type Claim, isOnline, refused, retrying, type Run } from './run.ts';
 
 const pollMs = 200;
-/** The original command and `cluster cancel` may both be watching a rollback, and each must see its result. */
-const rollbackResultMs = 2000;
+/** The original command and `cluster cancel` may both be watching a rollback, and each must see its warnings. */
+const cancelledResultMs = 2000;
 /** Until another member has taken over a procedure whose node is offline, if it can. */
 const takeoverMs = 2000;
 
 const inBackground =
-  'The cluster continues the procedure. To follow it, run "systole status"; to roll it back, "systole cluster cancel".';
+  'The cluster continues the procedure. To follow it, run "systole status" on any member; to roll it back, "systole cluster cancel".';
 
 const rollbackInBackground =
   'The cluster continues the rollback. To follow it, run "systole status"; to abandon it, "systole --force cluster cancel".';
 
-/** Stores a procedure, and waits for it. @throws SystoleError if it has failed, with what was rolled back. */
+/** Begins a procedure, and waits for it. @throws SystoleError if it has failed, with what was rolled back. */
 export function* drive(run: Run, claim: Claim, input: unknown): Steps {
-  yield* store(run, { ...claim, input }, { replaces: (other) => mayReplace(other, claim) });
+  yield* begin(run, { ...claim, input });
   yield* awaitSuccess(run, run.options.runId);
 }
 
-/** What a procedure would touch in this configuration. Undefined means the whole cluster. */
-export type ScopeIn = (configuration: Configuration) => Scope | undefined;
-
-interface StoreOptions {
-  readonly scopeIn?: ScopeIn;
-  readonly replaces?: (other: Procedure) => boolean;
+interface Waiting {
+  /** What the procedure would touch in this configuration. The default is the whole cluster. */
+  readonly scopeIn?: (configuration: Configuration) => Scope | undefined;
+  readonly isAwaited?: (other: Procedure) => boolean;
 }
 
-const scopeAt = ({ cib, status }: Observation, scopeIn: ScopeIn | undefined): Scope | undefined =>
-  status.mayRunProceduresConcurrently === true ? scopeIn?.(cib.configuration) : undefined;
-
 /** @throws SystoleError `refused`, with the holder and this procedure's scope in its details, if the turn is taken. */
-export function store(run: Run, claim: DrivenClaim, { scopeIn, replaces = () => false }: StoreOptions = {}): Steps {
+export function begin(run: Run, claim: DrivenClaim): Steps {
+  const { runId, user, isForced } = run.options;
   return retrying(function* () {
-    const seen = yield* run.observe();
-    const { cib, status, wall } = seen;
+    const { status } = yield* run.observe();
     if (!status.quorate) throw new SystoleError('noQuorum', `"${claim.command}" requires quorum`);
-    if (procedureOfRun(cib.status, run.options.runId) !== undefined) return;
-    const scope = scopeAt(seen, scopeIn);
-    const added = addProcedure(
-      cib,
-      newProcedure(claim, { ...run.options, holder: status.node, scope }, wall),
-      replaces,
-    );
-    if (!added.ok) throw turnIsTaken(added.error, scope);
-    yield* call('change', diff(cib, added.value), `${claim.command}: starting`);
+    yield* call('begin', claim, { runId, user, isForced });
   });
 }
 
-/** Waits until no procedure conflicts with the scope. Returns one that does if it is stuck, or not `isAwaited`. */
+/** Waits until no procedure conflicts with a new one of this kind. Returns one that does if it is stuck, or not `isAwaited`. */
 export function* awaitFreeTurn(
   run: Run,
-  isAwaited: (other: Procedure) => boolean,
-  scopeIn?: ScopeIn,
+  kind: string,
+  { scopeIn, isAwaited = () => true }: Waiting,
 ): Steps<Procedure | undefined> {
   for (let end: number | undefined, reported = ''; ; yield* call('sleep', pollMs)) {
-    const seen = yield* run.observe();
-    const { cib, status, now, wall } = seen;
-    const [procedure] = conflictingProcedures(cib.status, scopeAt(seen, scopeIn));
+    const { cib, status, now, wall } = yield* run.observe();
+    const scope = status.mayRunProceduresConcurrently === true ? scopeIn?.(cib.configuration) : undefined;
+    const [procedure] = conflictingProcedures(cib.status, { kind, scope });
     if (procedure === undefined || !status.quorate) return undefined;
     end ??= now + run.timeoutMs;
     if (now > end) return procedure;
@@ -95,17 +71,12 @@ export function* awaitFreeTurn(
   }
 }
 
-/** A procedure that cannot be rolled back is resumed by starting it again. */
-const mayReplace = (other: Procedure, { kind }: Claim): boolean =>
-  progressOf(other)?.hasEnded === true ||
-  (other.kind === kind && other.failure !== undefined && other.data?.['remains'] !== undefined);
-
 function* awaitSuccess(run: Run, runId: string): Steps {
   const { rollback } = yield* watchOrCancel(run, runId);
   if (rollback !== undefined) throw new SystoleError('failed', `${rollback.cause}\nAll changes were rolled back.`);
 }
 
-export const isInterruption = (error: unknown): boolean =>
+const isInterruption = (error: unknown): boolean =>
   error instanceof SystoleError && error.details['isInterrupted'] === true;
 
 /** Returns the final progress of a stored procedure. Ctrl-C cancels it. */
@@ -114,15 +85,9 @@ export function* watchOrCancel(run: Run, runId: string): Steps<Progress> {
     return yield* watch(run, runId);
   } catch (error) {
     if (!isInterruption(error)) throw error;
-    yield* requestRollback(run, runId);
+    yield* control(runId, 'cancel');
     return yield* watch(run, runId);
   }
-}
-
-/** Releases the turn without a rollback. Nothing else would lift the procedure's ban, which could block a failover. */
-export function abandoned(cib: Cib, procedure: Procedure): Cib {
-  const ban = procedure.data?.['ban'];
-  return withoutRun(ban === undefined ? cib : lifting(ban)(cib), procedure.runId);
 }
 
 /**
@@ -133,11 +98,11 @@ export function* cancelDriven(run: Run, procedure: Procedure): Steps<readonly st
   const { runId } = procedure;
   const { isForced } = run.options;
   if (isForced && (procedure.failure !== undefined || isOverdue(yield* run.observe(), procedure)))
-    return yield* abandon(run, procedure);
-  yield* requestRollback(run, runId);
+    return yield* abandon(procedure);
+  yield* control(runId, 'cancel');
   const result = yield* watchUnless(run, runId, stuckDetector(isForced));
   if ('stuck' in result) {
-    if (isForced) return yield* abandon(run, result.stuck);
+    if (isForced) return yield* abandon(result.stuck);
     throw refused(
       `${result.stuck.node} is offline, and rolls the procedure back when it returns. If it is lost permanently, run: systole --force cluster cancel`,
     );
@@ -148,8 +113,8 @@ export function* cancelDriven(run: Run, procedure: Procedure): Steps<readonly st
   return warnings.length === 0 ? ['All its changes were rolled back.'] : warnings.map((text) => `warning: ${text}`);
 }
 
-function* abandon(run: Run, { runId, step, node }: Procedure): Steps<readonly string[]> {
-  yield* commit(run, runId, 'abandoned', abandoned);
+function* abandon({ runId, step, node }: Procedure): Steps<readonly string[]> {
+  yield* control(runId, 'abandon');
   return [`It was abandoned while ${step}, and its changes on ${node} were not rolled back.`];
 }
 
@@ -167,28 +132,8 @@ function stuckDetector(includesTimeout: boolean): IsStuck {
   };
 }
 
-const requestRollback = (run: Run, runId: string): Steps =>
-  update(run, runId, 'cancelled', (progress) => ({ ...progress, isCancelled: true }));
-
-/** Also clears a failure, so that the daemons try its step again. */
-const update = (run: Run, runId: string, text: string, edit: (progress: Progress) => Progress): Steps =>
-  commit(run, runId, text, (cib, { failure, ...procedure }, wall) => {
-    const deadline = failure === undefined ? {} : { deadline: Math.ceil(wall / 1000) + startTimeoutS };
-    const progress = edit(progressOf(procedure) ?? { position: 0 });
-    return withProcedure(cib, withProgress({ ...procedure, ...deadline }, progress));
-  });
-
-const release = (run: Run, runId: string, text: string): Steps =>
-  commit(run, runId, text, (cib) => withoutRun(cib, runId));
-
-function commit(run: Run, runId: string, text: string, edit: (cib: Cib, own: Procedure, wall: number) => Cib): Steps {
-  return retrying(function* () {
-    const { cib, wall } = yield* run.observe();
-    const procedure = procedureOfRun(cib.status, runId);
-    if (procedure !== undefined)
-      yield* call('change', diff(cib, edit(cib, procedure, wall)), `${procedure.command}: ${text}`);
-  });
-}
+export const control = (runId: string, action: ProcedureAction): Steps =>
+  retrying(() => call('control', runId, action));
 
 /** Returns the final progress, and releases the turn. */
 function* watch(run: Run, runId: string): Steps<Progress> {
@@ -202,12 +147,11 @@ function* watchUnless(run: Run, runId: string, isStuck: IsStuck): Steps<Progress
     const seen = yield* observeOrLeave(run);
     const procedure = procedureOfRun(seen.cib.status, runId);
     const progress = procedure && progressOf(procedure);
-    if (procedure === undefined || progress === undefined)
-      throw refused('another command has ended this procedure; for the result, run: systole status');
+    if (procedure === undefined || progress === undefined) return progressAfter(outcomeOfRun(seen.cib.status, runId));
     const { step, failure, data } = procedure;
     if (progress.hasEnded === true) {
-      if (progress.rollback !== undefined) yield* call('sleep', rollbackResultMs);
-      yield* release(run, runId, step);
+      if (progress.rollback !== undefined && progress.isCancelled === true) yield* call('sleep', cancelledResultMs);
+      yield* control(runId, 'release');
       return progress;
     }
     if (failure !== undefined) {
@@ -224,6 +168,18 @@ function* watchUnless(run: Run, runId: string, isStuck: IsStuck): Steps<Progress
     }
     if (step !== reported) yield* call('progress', (reported = step), progress);
   }
+}
+
+/** The result of a procedure that was released before this command had seen it end. */
+function progressAfter(outcome: ProcedureOutcome | undefined): Progress {
+  if (outcome === undefined || outcome.result === 'abandoned')
+    throw refused('another command has ended this procedure; for the result, run: systole status');
+  const { result, cause = '', reasonCode, failedOn: node } = outcome;
+  const ended = { position: 0, hasEnded: true } as const;
+  if (result === 'succeeded') return ended;
+  if (result === 'cancelled') return { ...ended, isCancelled: true, rollback: { ...cancelled, undone: 0 } };
+  const rollback = { cause, undone: 0, ...defined({ reasonCode, node }) };
+  return { ...ended, rollback, ...(result === 'failed' && { hasStopped: true }) };
 }
 
 function* observeOrLeave(run: Run): ReturnType<Run['observe']> {

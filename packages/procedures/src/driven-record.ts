@@ -2,7 +2,7 @@
  * The stored form of a driven procedure: one whose steps the daemons execute, so that it is finished or rolled back whatever
  * happens to its command. The command only starts it and watches (`driven-command.ts`).
  */
-import { type Procedure, type Scope, scopeData, type TurnClaim } from '@systole/cib';
+import { type AclUser, type Procedure, type Scope, scopeData, type TurnClaim } from '@systole/cib';
 import type { ErrorCode } from '@systole/kernel';
 import { withData } from './record.ts';
 
@@ -16,6 +16,8 @@ export interface Failure {
   readonly node?: string;
 }
 
+export const cancelled: Failure = { cause: 'the procedure was cancelled', code: 'refused' };
+
 export interface Progress<Memory = object> {
   /** The index of the current step. During a rollback, that of the step which has failed. */
   readonly position: number;
@@ -24,7 +26,7 @@ export interface Progress<Memory = object> {
   /** An operator has asked for a rollback. The node of the current step begins it, once its task has ended. */
   readonly isCancelled?: true;
   readonly rollback?: Failure & { readonly undone: number };
-  /** The procedure is over, and is kept only until its command has seen that. */
+  /** The procedure is over, and is kept only until its command has read its memory, which the outcome lacks. */
   readonly hasEnded?: true;
   /** It has ended unsuccessfully, and is of a kind that cannot be rolled back. */
   readonly hasStopped?: true;
@@ -40,8 +42,14 @@ export interface DrivenClaim extends Pick<TurnClaim, 'kind' | 'node' | 'command'
   readonly input: unknown;
 }
 
-interface Author extends Pick<TurnClaim, 'runId' | 'user' | 'holder'> {
+export interface Author extends Pick<TurnClaim, 'runId' | 'user' | 'holder'> {
   readonly isForced?: boolean;
+  /** Present if the user may not write the whole CIB. Every step is then checked against the ACLs. */
+  readonly restrictedTo?: AclUser;
+}
+
+interface Subject {
+  readonly service?: string | undefined;
   readonly scope?: Scope | undefined;
 }
 
@@ -53,7 +61,7 @@ export const startTimeoutS = 60;
 /** `now` is Unix time in milliseconds. */
 export function newProcedure(
   { input, ...claim }: DrivenClaim,
-  { runId, user, holder, scope, ...author }: Author,
+  { runId, user, holder, service, scope, restrictedTo, ...author }: Author & Subject,
   now: number,
 ): Procedure {
   const startedAt = Math.floor(now / 1000);
@@ -61,6 +69,8 @@ export function newProcedure(
   const data = {
     input: JSON.stringify(input),
     override: author.isForced === true ? 'force' : undefined,
+    restrictedTo: restrictedTo && JSON.stringify(restrictedTo),
+    service,
     ...(scope && scopeData(scope)),
   };
   return withProgress(withData(stored, data), { position: 0 });
@@ -79,3 +89,6 @@ export const isDriven = (procedure: Procedure | undefined): boolean => procedure
 export const isForced = ({ data }: Procedure): boolean => data?.['override'] === 'force';
 
 export const inputOf = ({ data }: Procedure): unknown => JSON.parse(data?.['input'] ?? 'null');
+
+export const restrictedUserOf = ({ data }: Procedure): AclUser | undefined =>
+  data?.['restrictedTo'] === undefined ? undefined : (JSON.parse(data['restrictedTo']) as AclUser);

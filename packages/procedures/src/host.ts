@@ -3,10 +3,17 @@
  * time, and continues with the result, or with the SystoleError that the call failed with. The shell executes the calls
  * against a daemon, and the simulator against a simulated node.
  */
-import type { Loss, NetworkChange, NetworkReport, StandbyProblem, StatusReport, WaitingAction } from '@systole/api';
-import type { Change, Cib, ServiceOrigin } from '@systole/cib';
-import type { Progress } from './driven-record.ts';
-import type { Reply, Request } from './driven-requests.ts';
+import type {
+  Loss,
+  NetworkChange,
+  NetworkReport,
+  ProcedureAction,
+  StandbyProblem,
+  StatusReport,
+  WaitingAction,
+} from '@systole/api';
+import type { Change, Cib } from '@systole/cib';
+import type { Author, DrivenClaim, Progress } from './driven-record.ts';
 
 export type ClusterSettings = NetworkReport & Required<Pick<NetworkReport, 'members' | 'quorum'>>;
 
@@ -43,7 +50,10 @@ export interface ProcedureHost {
   /** What the loss of a node would cause, or why that is unknown. */
   readonly assess: (node: string) => Loss | string;
   /** Returns the new version of the CIB. */
-  readonly change: (change: Change, command: string, origin?: ServiceOrigin) => string;
+  readonly change: (change: Change, command: string) => string;
+  /** Asks the daemon to begin a driven procedure. It does nothing if that run has already begun. */
+  readonly begin: (claim: DrivenClaim, author: Required<Pick<Author, 'runId' | 'user' | 'isForced'>>) => void;
+  readonly control: (runId: string, action: ProcedureAction) => void;
   readonly changeSettings: (change: NetworkChange, isDryRun: boolean) => void;
   /** Makes the DC stop another node's daemon. */
   readonly shutDown: (node: string) => void;
@@ -72,12 +82,7 @@ interface RebootHost {
   readonly restart: (what: Exclude<Restart, 'nothing'>) => string | undefined;
 }
 
-/** What a command needs in addition if it executes the steps of a driven procedure itself. */
-interface DriverHost {
-  readonly request: (request: Request) => Reply;
-}
-
-export type Calls = ProcedureHost & RebootHost & DriverHost;
+export type Calls = ProcedureHost & RebootHost;
 
 interface Call {
   readonly name: keyof Calls;

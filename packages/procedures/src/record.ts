@@ -1,5 +1,15 @@
 /** Pure edits of the stored procedure, and of the standby that belongs to it. */
-import { type Cib, parseBoolean, type Procedure, unconditionalValues, withProcedure } from '@systole/cib';
+import {
+  type Cib,
+  type Ending,
+  parseBoolean,
+  type Procedure,
+  unconditionalValues,
+  withOutcome,
+  withoutRun,
+  withProcedure,
+} from '@systole/cib';
+import { defined } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { setNodeAttribute } from '@systole/language/edits/edits';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
@@ -48,9 +58,12 @@ export function endStandby(cib: Cib, { restoresOnline, ...procedure }: Procedure
 export const mayEndStandby = ({ restoresOnline, data }: Procedure): boolean =>
   restoresOnline === true && data?.['remains'] === undefined;
 
-/** Releases the turn, and returns the node to service if that is still possible. */
-export const released = (cib: Cib, procedure: Procedure): Cib =>
-  withProcedure(mayEndStandby(procedure) ? endStandby(cib, procedure) : cib, undefined);
+/** Releases the turn, stores the outcome, and returns the node to service if that is still possible. */
+export function released(cib: Cib, procedure: Procedure, ending: Ending): Cib {
+  const online = mayEndStandby(procedure) ? endStandby(cib, procedure) : cib;
+  const cause = ending.result === 'succeeded' ? undefined : (ending.cause ?? procedure.failure);
+  return withOutcome(withoutRun(online, procedure.runId), procedure, { ...ending, ...defined({ cause }) });
+}
 
 function withStandby(cib: Cib, procedure: Procedure, value: 'on' | undefined): Cib {
   const { node } = procedure;

@@ -126,7 +126,7 @@ const runsServices = (seen: Observation, node: string): boolean =>
 function* releaseAfterRejoin(run: Run, node: string): Steps {
   let problem = `${node} has not rejoined`;
   try {
-    if (yield* awaitReturn(run, node, rejoinTimeoutMs)) return yield* run.release('finished');
+    if (yield* awaitReturn(run, node, rejoinTimeoutMs)) return yield* run.release();
   } catch (error) {
     if (!(error instanceof SystoleError)) throw error;
     problem = error.message;

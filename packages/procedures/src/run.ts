@@ -8,6 +8,9 @@ import {
   claimTurn,
   describeProcedure,
   diff,
+  type Ending,
+  isServiceProcedure,
+  procedureOfRun,
   type Procedure,
   proceduresIn,
   type Scope,
@@ -19,7 +22,6 @@ import {
 import { killedPrograms } from '@systole/diagnostics/outcome/killed-programs';
 import { invariant, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
-import type { Progress } from './driven-record.ts';
 import { call, type Observation, type Steps } from './host.ts';
 import { beginStandby, failProcedure, isTemporary, leaving, mayEndStandby, released, withData } from './record.ts';
 
@@ -35,8 +37,6 @@ interface StepOptions {
   readonly fields?: Partial<Procedure>;
   readonly data?: Readonly<Record<string, string | undefined>>;
   readonly beginsStandby?: true;
-  /** Of a driven procedure whose command executes the steps. */
-  readonly progress?: Progress | undefined;
   /** A configuration edit that is committed atomically with the step. */
   readonly edit?: (draft: Draft) => void;
   /** Marks the point of no return: what is left to do if the procedure is cancelled from now on. */
@@ -106,7 +106,7 @@ export class Run {
     }
     this.procedure = undefined;
     throw refused(
-      procedure === undefined
+      procedure === undefined || isServiceProcedure(procedure)
         ? 'this procedure was cancelled'
         : `this procedure was taken over by ${describeProcedure(procedure)}`,
     );
@@ -142,7 +142,7 @@ export class Run {
 
   *thenRelease<Result>(steps: Steps<Result>): Steps<Result> {
     const result = yield* this.orRollBack(steps);
-    yield* this.orRollBack(this.release('finished'));
+    yield* this.orRollBack(this.release());
     return result;
   }
 
@@ -175,11 +175,8 @@ export class Run {
   }
 
   /** Records the next step, an -ing phrase. */
-  *step(
-    step: string,
-    { fields, data, edit, remains, beginsStandby, progress, timeoutMs = 0 }: StepOptions = {},
-  ): Steps {
-    yield* call('progress', step, progress);
+  *step(step: string, { fields, data, edit, remains, beginsStandby, timeoutMs = 0 }: StepOptions = {}): Steps {
+    yield* call('progress', step);
     yield* this.#commit(step, (cib, procedure, wall) => {
       const entered = { ...procedure, ...fields, step, deadline: deadlineOf(wall, timeoutMs) };
       const next = withData(entered, { ...data, ...(remains === undefined ? {} : { remains }) });
@@ -207,8 +204,10 @@ export class Run {
   }
 
   /** Does nothing if the turn has been released already, by the daemon or by an attempt that timed out. */
-  *release(outcome: string): Steps {
-    yield* retrying(() => this.#tryToCommit(outcome, released, call('observe')));
+  *release(ending: Omit<Ending, 'now'> = { result: 'succeeded' }): Steps {
+    const text = ending.result === 'succeeded' ? 'finished' : 'cancelled';
+    const update: Update = (cib, own, now) => released(cib, own, { ...ending, now });
+    yield* retrying(() => this.#tryToCommit(text, update, call('observe')));
   }
 
   *#commit(text: string, update: Update): Steps {
@@ -226,10 +225,13 @@ export class Run {
       return;
     }
     const next = update(cib, own, wall);
-    invariant((next.status.procedure ?? own).runId === own.runId, 'a run updates or releases only its own turn');
+    invariant(
+      proceduresIn(next.status).every((one) => one.runId === own.runId || proceduresIn(cib.status).includes(one)),
+      'a run updates or releases only its own turn',
+    );
     const change = diff(cib, next);
     this.version = yield* call('change', change, `${own.command}: ${text}`);
-    this.procedure = next.status.procedure;
+    this.procedure = procedureOfRun(next.status, own.runId);
   }
 
   /** Changes the configuration files of all nodes or, with `isDryRun`, has the members check the change. */
@@ -264,7 +266,7 @@ export class Run {
   }
 
   /** Undoes what can be undone and releases the turn. Returns sentences that say what happened. */
-  *rollBack(): Steps<readonly string[]> {
+  *rollBack(cause?: string): Steps<readonly string[]> {
     if (this.procedure === undefined) return [];
     const { node, restoresVotes } = this.procedure;
     const notes = [...rollbackNotes(this.procedure)];
@@ -273,7 +275,7 @@ export class Run {
       if (settings.members.every((member) => member.isOnline)) yield* this.setVotes(node, restoresVotes);
       else notes.push(`When all nodes are online, restore the vote: systole quorum votes ${node}=${restoresVotes}`);
     }
-    yield* this.release('cancelled');
+    yield* this.release(cause === undefined ? { result: 'cancelled' } : { result: 'rolledBack', cause });
     return notes;
   }
 
@@ -285,7 +287,7 @@ export class Run {
     if (error.code === 'unavailable' || error.code === 'noQuorum') return advice;
     try {
       if (isTemporary(procedure) || (error.code !== 'timedOut' && data?.['remains'] === undefined))
-        return (yield* this.rollBack()).map((note) => `\n${note}`).join('');
+        return (yield* this.rollBack(error.message)).map((note) => `\n${note}`).join('');
       yield* this.#commit('failed', (cib, own) => failProcedure(cib, own, error.message));
       return advice;
     } catch (second) {

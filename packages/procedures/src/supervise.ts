@@ -30,7 +30,9 @@ export function* supervise(snapshot: Snapshot, procedure: Procedure, self: Super
   // A deploy takes no node out, so any member may release its turn if the holder is gone.
   if (procedure.kind === 'deploy') {
     const isInCharge = holder === self.node || state.nodeByName.get(holder)?.isOnline !== true;
-    return isInCharge && present.now > deadline * 1000 - deployMarginMs ? released(cib, procedure) : undefined;
+    return isInCharge && present.now > deadline * 1000 - deployMarginMs
+      ? released(cib, procedure, { result: 'abandoned', now: present.now })
+      : undefined;
   }
   const isOnline = (name: string): boolean => state.nodeByName.get(name)?.isOnline === true;
   const isOverdue = present.now > deadline * 1000;
@@ -39,6 +41,11 @@ export function* supervise(snapshot: Snapshot, procedure: Procedure, self: Super
     holder === self.node
       ? isOverdue || self.startedAt > Number(data?.['leaving'] ?? Infinity)
       : isOverdue && !isOnline(holder);
-  if (isTemporary(procedure) && isAbandoned && isOnline(node)) return released(cib, procedure);
+  if (isTemporary(procedure) && isAbandoned && isOnline(node)) {
+    // The command that restarts its own machine cannot see it return.
+    const hasReturned = holder === node && self.startedAt > Number(data?.['leaving'] ?? Infinity);
+    const result = hasReturned && procedure.failure === undefined ? 'succeeded' : 'abandoned';
+    return released(cib, procedure, { result, now: present.now });
+  }
   return node === self.node ? yield* rescueServices(snapshot, procedure, state) : undefined;
 }

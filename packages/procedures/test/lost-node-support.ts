@@ -1,9 +1,11 @@
 /** Runs `cluster cancel` on n3, against a cluster that a test provides. */
-import { applyChange, type Change, type Cib } from '@systole/cib';
+import type { ProcedureAction } from '@systole/api';
+import { applyChange, type Change, type Cib, diff, procedureOfRun } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { inject } from '@systole/pe';
 import { names, present } from '../../status/test/resilience-support.ts';
 import { cancel } from '../src/cancel.ts';
+import { controlled } from '../src/driven/control.ts';
 import type { Observation } from '../src/host.ts';
 import { Run } from '../src/run.ts';
 
@@ -35,6 +37,12 @@ function commit(cluster: Cluster, change: Change): void {
   cluster.cib = applied.value;
 }
 
+function control(cluster: Cluster, runId: string, action: ProcedureAction): void {
+  const { cib, now } = cluster;
+  const procedure = procedureOfRun(cib.status, runId);
+  if (procedure !== undefined) commit(cluster, diff(cib, controlled(cib, procedure, action, now)));
+}
+
 /** Returns what the command prints, or its error message. */
 export function cancelIn(cluster: Cluster, isForced: boolean): string {
   const { procedure } = cluster.cib.status;
@@ -45,6 +53,7 @@ export function cancelIn(cluster: Cluster, isForced: boolean): string {
       if (next.done === true) return next.value.join('\n');
       const { name, args } = next.value;
       if (name === 'change') commit(cluster, args[0] as Change);
+      if (name === 'control') control(cluster, ...(args as [string, ProcedureAction]));
       if (name === 'sleep') cluster.tick();
       next = steps.next(name === 'observe' ? observe(cluster) : undefined);
     }

@@ -133,7 +133,8 @@ test('a restart leaves the configuration and an earlier standby alone', () => {
   const first = beginStandby(before, { ...drain, kind: 'restart' });
   const second = beginStandby(first, { ...drain, kind: 'restart' });
   const staysInStandby = (cib: Cib): boolean | undefined =>
-    stateOf(released(cib, cib.status.procedure ?? drain), present).nodeByName.get('n1')?.isStandby;
+    stateOf(released(cib, cib.status.procedure ?? drain, { result: 'cancelled', now: 0 }), present).nodeByName.get('n1')
+      ?.isStandby;
   expect(first.configuration).toBe(before.configuration);
   expect([first, second].map(staysInStandby)).toEqual([false, true]);
 });

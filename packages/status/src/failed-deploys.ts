@@ -1,19 +1,22 @@
 /** Warns of the deploys that have failed while no command was watching them. */
 import type { StatusReport } from '@systole/api';
-import { deployFailurePrefix } from '@systole/cib';
+import { type Cib, proceduresIn, serviceOf } from '@systole/cib';
 import { printable, sh } from '@systole/kernel';
-import type { ClusterState } from '@systole/pe';
 
-export const failedDeploys = ({ nodes, cib }: ClusterState): StatusReport['messages'] =>
-  nodes.flatMap(({ name: node, attributes }) =>
-    [...attributes].flatMap(([attribute, cause]) => {
-      if (!attribute.startsWith(deployFailurePrefix)) return [];
-      const service = attribute.slice(deployFailurePrefix.length);
-      if (!cib.configuration.resources.some(({ id }) => id === service)) return [];
-      const advice = `Install a working release, and run: ${sh`systole service deploy ${service}`}; to dismiss this warning: ${sh`systole node status-attr ${node} delete ${attribute}`}`;
-      return {
-        level: 'warning',
-        text: printable(`the last deploy of ${service} failed: ${cause}. ${advice}`),
-      } as const;
-    }),
-  );
+/** The release may have been repaired without another deploy. `service show` has the outcome for longer. */
+const shownForS = 24 * 3600;
+
+/** `now` is Unix time in milliseconds. */
+export const failedDeploys = ({ status, configuration }: Cib, now: number): StatusReport['messages'] =>
+  (status.outcomes ?? []).flatMap(({ kind, service = '', result, cause = '', endedAt, isUnreported }) => {
+    const hasFailed = kind === 'deploy' && (result === 'failed' || result === 'rolledBack');
+    if (!hasFailed || isUnreported !== true || now / 1000 - endedAt > shownForS) return [];
+    if (!configuration.resources.some(({ id }) => id === service)) return [];
+    if (proceduresIn(status).some((one) => serviceOf(one) === service)) return [];
+    const advice = `Install a working release, and run: ${sh`systole service deploy ${service}`}`;
+    const [summary] = cause.split('\n');
+    return {
+      level: 'warning',
+      text: printable(`the last deploy of ${service} failed: ${summary}. ${advice}`),
+    } as const;
+  });

@@ -124,7 +124,7 @@ export function readCib(
       ...linkProblems(clusterState, names),
       ...yieldedAddresses(clusterState, names),
       ...failedChecks(clusterState),
-      ...failedDeploys(clusterState),
+      ...failedDeploys(cib, at),
       ...ticketMessages({ clusterState, cib, at }),
       ...policyMessages(cib, dc),
     ],

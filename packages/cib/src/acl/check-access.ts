@@ -127,7 +127,9 @@ function refusedTo(
       // The procedure has no element that a permission could select.
       const takesTurn =
         accessRequest.type === 'change' &&
-        (['procedure', 'concurrent'] as const).some((field) => accessRequest.after.status[field] !== cib.status[field]);
+        (['procedure', 'concurrent', 'outcomes'] as const).some(
+          (field) => accessRequest.after.status[field] !== cib.status[field],
+        );
       if (takesTurn && ![...rights.values()].every(({ write }) => write))
         refused.push('run or cancel a procedure, which requires "write cib"');
       return refused;

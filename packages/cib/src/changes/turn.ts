@@ -34,6 +34,9 @@ export interface Scope {
 
 export const resourceKey = (id: string): string => `resource:${id}`;
 
+/** The service that a procedure changes. */
+export const serviceOf = ({ data }: Procedure): string | undefined => data?.['service'];
+
 /** The entries of a procedure's `data` that store its scope. */
 export const scopeData = ({ service, keys }: Scope): Readonly<Record<string, string>> => ({
   service,
@@ -46,9 +49,25 @@ export function scopeOf({ data }: Procedure): Scope | undefined {
   return typeof service === 'string' && typeof scope === 'string' ? { service, keys: scope.split(' ') } : undefined;
 }
 
-/** Whether two procedures must take turns. */
+/** Whether two scopes overlap. */
 export const areInConflict = (a: Scope | undefined, b: Scope | undefined): boolean =>
   a === undefined || b === undefined || a.service === b.service || !new Set(a.keys).isDisjointFrom(new Set(b.keys));
+
+/** What decides for which others a procedure must wait. */
+export interface TurnRequest {
+  readonly kind: string;
+  readonly scope: Scope | undefined;
+}
+
+export const turnRequestOf = (procedure: Procedure): TurnRequest => ({
+  kind: procedure.kind,
+  scope: scopeOf(procedure),
+});
+
+/** A service can be added or removed during the procedure of a node, which may take hours. Neither restarts another service. */
+export const mustWaitFor = (earlier: Procedure, { kind, scope }: TurnRequest): boolean =>
+  (isServiceProcedure(earlier) || (kind !== 'service-add' && kind !== 'service-remove')) &&
+  areInConflict(scope, scopeOf(earlier));
 
 type Procedures = Pick<Status, 'procedure' | 'concurrent'>;
 
@@ -59,9 +78,9 @@ export const proceduresIn = ({ procedure, concurrent }: Procedures): readonly Pr
 export const procedureOfRun = (status: Procedures, runId: string): Procedure | undefined =>
   proceduresIn(status).find((one) => one.runId === runId);
 
-/** The procedures for which one with this scope must wait. */
-export const conflictingProcedures = (status: Procedures, scope: Scope | undefined): readonly Procedure[] =>
-  proceduresIn(status).filter((other) => areInConflict(scope, scopeOf(other)));
+/** The procedures for which a new one must wait. */
+export const conflictingProcedures = (status: Procedures, request: TurnRequest): readonly Procedure[] =>
+  proceduresIn(status).filter((other) => mustWaitFor(other, request));
 
 /** The fields that store these procedures. `procedure` is filled first, so it alone shows whether any is in progress. */
 export function storedProcedures([procedure, ...others]: readonly Procedure[]): Procedures {
@@ -102,7 +121,7 @@ export function addProcedure(
   procedure: Procedure,
   replaces: (other: Procedure) => boolean,
 ): Result<Cib, Procedure> {
-  const conflicting = conflictingProcedures(cib.status, scopeOf(procedure));
+  const conflicting = conflictingProcedures(cib.status, turnRequestOf(procedure));
   const holder = conflicting.find((other) => !replaces(other));
   if (holder !== undefined) return fail(holder);
   return ok(withProcedures(cib, [...proceduresIn(cib.status).filter((one) => !conflicting.includes(one)), procedure]));
@@ -114,15 +133,14 @@ export function areTurnsValid(status: Procedures): boolean {
   const all = proceduresIn(status);
   // A client may send null.
   if (all.length < 2 || all.some((one) => (one as unknown) === null)) return false;
-  const scopes = all.map(scopeOf);
   return (
     Object.entries(status.concurrent).every(([key, { runId }]) => key === runId && key !== status.procedure?.runId) &&
-    scopes.every((scope, index) => scopes.slice(0, index).every((other) => !areInConflict(scope, other)))
+    all.every((one, index) => all.slice(0, index).every((earlier) => !mustWaitFor(earlier, turnRequestOf(one))))
   );
 }
 
 /** Whether a procedure adds, changes, deploys or removes a service. */
-export const isServiceProcedure = ({ kind }: Procedure): boolean => kind === 'deploy' || kind.startsWith('service-');
+export const isServiceProcedure = ({ kind }: Procedure): boolean => /^(?:deploy$|service-)/.test(kind);
 
 /** The input of a procedure may contain parameters of resources, which not every reader of the status may see. */
 export function withoutInput(procedure: Procedure): Procedure {
@@ -134,7 +152,7 @@ export function withoutInput(procedure: Procedure): Procedure {
 export const describeProcedure = ({ command, user, holder }: Procedure): string =>
   `"${command}" (started by ${user} on ${holder})`;
 
-/** Whether the daemons have ended a procedure, and keep it only until its command has read the result. */
+/** Whether the daemons have ended a procedure, and keep it only until its command has read its logs. */
 export function hasEnded({ data }: Procedure): boolean {
   try {
     return (JSON.parse(data?.['progress'] ?? '{}') as { readonly hasEnded?: true }).hasEnded === true;

@@ -92,9 +92,6 @@ export const unreachableNodes = ({ constraints }: Configuration, clone: string):
     one.kind === 'location' && one.resource === clone && isUnreachableBan(one) ? (one.node ?? []) : [],
   );
 
-/** Followed by a service's name. This transient attribute holds the cause of a failed deploy that no command has reported. */
-export const deployFailurePrefix = 'deploy-failed-';
-
 /** Whether a clone with these meta attributes is a hot standby. The attribute has no effect on a promotable clone. */
 export const declaresHotStandby = (meta: ReadonlyMap<string, string>): boolean =>
   metaAttribute(meta, 'hot-standby') && !metaAttribute(meta, 'promotable');

@@ -9,6 +9,31 @@ export interface Status {
   readonly procedure?: Procedure;
   /** The other procedures that are in progress, by run id. Never empty. */
   readonly concurrent?: Readonly<Record<string, Procedure>>;
+  /** The last outcome of each service and node (`outcomes.ts`). Never empty. */
+  readonly outcomes?: readonly ProcedureOutcome[];
+}
+
+/** How a procedure has ended. It contains no secrets and no logs. Times are seconds since the Unix epoch. */
+export interface ProcedureOutcome extends Pick<
+  Procedure,
+  'runId' | 'kind' | 'holder' | 'user' | 'command' | 'startedAt'
+> {
+  /** `service:NAME` or `node:NAME`. */
+  readonly id: string;
+  /** Present for the procedure of a service. */
+  readonly service?: string;
+  /** Present for any other procedure. */
+  readonly node?: string;
+  readonly endedAt: number;
+  /** `failed` and `abandoned` may have left some of the changes in place. `cancelled` has undone what can be undone. */
+  readonly result: 'succeeded' | 'rolledBack' | 'failed' | 'cancelled' | 'abandoned';
+  readonly cause?: string;
+  /** Identifies the cause for programs. */
+  readonly reasonCode?: string;
+  /** The node on which a resource has failed. */
+  readonly failedOn?: string;
+  /** No command was watching when the procedure ended. */
+  readonly isUnreported?: true;
 }
 
 /** A disruptive procedure of a node or a service. Times are seconds since the Unix epoch. */

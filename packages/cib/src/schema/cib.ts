@@ -2,7 +2,7 @@
 import { Type } from 'typebox';
 import { attributeSets } from './attributes.ts';
 import { configuration } from './configuration.ts';
-import { count, flag, list, object, optional, text, texts, word } from './values.ts';
+import { count, flag, list, object, optional, text, texts, word, words } from './values.ts';
 
 const operationRecord = object({
   id: word,
@@ -81,6 +81,24 @@ const procedure = object({
   data: optional(texts),
 });
 
+const outcome = object({
+  id: word,
+  service: optional(word),
+  node: optional(word),
+  runId: word,
+  kind: word,
+  holder: word,
+  user: text,
+  command: text,
+  startedAt: count,
+  endedAt: count,
+  result: words('succeeded', 'rolledBack', 'failed', 'cancelled', 'abandoned'),
+  cause: optional(text),
+  reasonCode: optional(text),
+  failedOn: optional(word),
+  isUnreported: optional(Type.Literal(true)),
+});
+
 const header = object({
   validateWith: optional(text),
   featureSet: optional(text),
@@ -105,5 +123,6 @@ export const cib = object({
     tickets: list(ticketState),
     procedure: optional(procedure),
     concurrent: optional(Type.Record(word, procedure, { minProperties: 1, additionalProperties: false })),
+    outcomes: optional(list(outcome)),
   }),
 });

@@ -60,11 +60,14 @@ export function hostOf(context: Context, act: Host['act'] = () => undefined): Ho
       const { losses, summary } = await client.getResilience({ wait: true });
       return losses.find(({ kind, name }) => kind === 'node' && name === node) ?? summary;
     },
-    change: async (change, command, origin) => {
-      const { text } = await client.change(change, { command, origin });
+    change: async (change, command) => {
+      const { text } = await client.change(change, { command });
       written = versionOf(text);
       return text;
     },
+    begin: async ({ input, ...claim }, author) =>
+      void (await client.startProcedure({ ...claim, ...author, input: input as Readonly<Record<string, unknown>> })),
+    control: async (runId, action) => void (await client.controlProcedure({ runId, action })),
     changeSettings: async (change, isDryRun) =>
       void (await client.changeNetwork({ change, ...(isDryRun ? { isDryRun } : {}) })),
     // A node that shuts down sets this attribute itself. The DC then tells it to leave.

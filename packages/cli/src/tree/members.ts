@@ -58,7 +58,7 @@ export const memberCommands: readonly Command[] = [
     summary: 'cancel the procedure that is in progress or has failed',
     safety: { simulatedAs: 'procedure cancel' },
     details:
-      'A procedure of a node, such as adding, replacing, removing, restarting or rebooting it, runs alone. Procedures of unrelated ' +
+      'A procedure of a node, such as adding, replacing, removing, restarting or rebooting it, runs alone, except for the addition and removal of services. Procedures of unrelated ' +
       'services run concurrently; if several are in progress, specify the service. ' +
       '"systole status" shows them. Cancelling a procedure restores the standby state and the votes of its node where possible, ' +
       'and lets the next one start. To resume a procedure instead, repeat its command. ' +

@@ -21,6 +21,8 @@ export interface CrmContext extends StepContext<CrmEffect> {
   readonly ignoresQuorum: () => boolean;
   /** Whether the members of this view have agreed on one CIB. */
   readonly isAgreed: () => boolean;
+  /** Whether every member has the behavior that a gate of `feature-set.ts` names. */
+  readonly supports: (gate: number) => boolean;
   /** Sends a message in total order, and returns its id. */
   readonly post: (message: ControllerMessage) => number;
   /** Prevents a message from being sent or resent. Returns false if it is in flight and may still be delivered. */

@@ -16,7 +16,7 @@ export const keepsDataNodes = 16;
 /** Members share the TCP connections of their floating addresses. */
 export const sharesConnections = 16;
 
-/** The CIB can store several procedures (`status.concurrent`). */
+/** The CIB can store several procedures (`status.concurrent`) and their outcomes, and the drivers check a restricted user's permissions. */
 export const storesConcurrentProcedures = 16;
 
 /** A stop that a working program refuses is not a fatal failure. */

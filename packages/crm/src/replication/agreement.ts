@@ -63,6 +63,7 @@ export class Agreement {
   #ranking: Ranking;
   /** The last agreed view that held quorum. */
   #quorateView: View | undefined;
+  /** Includes the nodes that have left since this daemon started. */
   #features: ReadonlyMap<string, number>;
   #buffered: Delivered[] = [];
   /** The parts of this view's CIB that have been delivered so far. */
@@ -92,6 +93,11 @@ export class Agreement {
   /** The lowest feature set among the members. All must apply each message identically. */
   get commonFeatureSet(): number {
     return Math.min(...(this.#view?.members ?? []).map(({ name }) => this.#featuresOf(name)), featureSet);
+  }
+
+  /** The feature set with which a node was last a member. Undefined if that was before this daemon started. */
+  lastFeatureSetOf(name: string): number | undefined {
+    return this.#features.get(name);
   }
 
   #featuresOf(name: string): number {
@@ -215,7 +221,10 @@ export class Agreement {
     if (view === undefined || view.agreedAt !== undefined) return;
     view.hellos.set(from, hello);
     if (!view.members.every(({ name }) => view.hellos.has(name))) return;
-    this.#features = new Map([...view.hellos].map(([name, member]) => [name, member.featureSet]));
+    this.#features = new Map([
+      ...this.#features,
+      ...[...view.hellos].map(([name, member]) => [name, member.featureSet] as const),
+    ]);
     const { options, replica, messageQueue } = this.#parts;
     const { loss, outdated } = this;
     if (outdated !== undefined) {

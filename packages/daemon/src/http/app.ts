@@ -18,6 +18,7 @@ import { networkHandlers } from './routes/network.ts';
 import { postgresqlHandlers } from './routes/postgresql.ts';
 import { resilienceHandlers } from './routes/resilience.ts';
 import { serviceReloadHandlers } from './routes/service-reload.ts';
+import { procedureHandlers } from './routes/procedures.ts';
 import { serviceHandlers } from './routes/services.ts';
 
 /** Maximum request size. A configuration with several thousand resources has a few megabytes. */
@@ -48,6 +49,7 @@ export function createApp(backend: Backend): App {
     ...postgresqlHandlers(),
     ...serviceReloadHandlers(),
     ...serviceHandlers,
+    ...procedureHandlers(backend),
   } satisfies Omit<Handlers, 'getHealth' | 'isResourceHere'>);
   return app;
 }

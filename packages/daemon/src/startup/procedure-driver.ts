@@ -1,5 +1,13 @@
 /** Executes this node's steps of the driven procedures (`driven/advance.ts` in `procedures`). */
-import { areInConflict, diff, type Procedure, procedureOfRun, proceduresIn, scopeOf, withQuorum } from '@systole/cib';
+import {
+  diff,
+  mustWaitFor,
+  type Procedure,
+  procedureOfRun,
+  proceduresIn,
+  turnRequestOf,
+  withQuorum,
+} from '@systole/cib';
 import type { Logger } from '@systole/linux/system/log';
 import type { TaskRunner } from '@systole/machine/task-runner';
 import { isDriven, isForced, progressOf } from '@systole/procedures/driven-record';
@@ -39,7 +47,9 @@ export function procedureDriver(
   /** When the steps that wait are evaluated again. */
   let restUntil = 0;
   const mayStart = (procedure: Procedure): boolean =>
-    busy.values().every((other) => !areInConflict(scopeOf(procedure), scopeOf(other)));
+    busy
+      .values()
+      .every((other) => !mustWaitFor(other, turnRequestOf(procedure)) || !mustWaitFor(procedure, turnRequestOf(other)));
   const addressOf = (name: string): string | undefined =>
     nodeAddresses(backend).find((one) => one.name === name)?.address;
 

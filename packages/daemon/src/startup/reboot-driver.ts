@@ -1,7 +1,7 @@
 /** Advances `systole node reboot` on the node that is being rebooted, and watches it on the DC. */
 import { existsSync } from 'node:fs';
 import type { StandbyProblem, StandbyReport } from '@systole/api';
-import { diff, type Procedure, withQuorum } from '@systole/cib';
+import { diff, type Procedure, procedureOfRun, withQuorum } from '@systole/cib';
 import { bootId } from '@systole/linux/system/boot';
 import type { Logger } from '@systole/linux/system/log';
 import type { ClusterFacts } from '@systole/procedures/obstacles';
@@ -86,7 +86,7 @@ async function step(
   spent(costMs);
   const next = result.value;
   if (next === undefined) return;
-  const after = next.status.procedure;
+  const after = procedureOfRun(next.status, procedure.runId);
   // The command probes the node after its update, but cannot if it was killed.
   if (phaseOf(procedure) === 'updating' && isOwn && !machine.isClientAlive && procedure.failure === undefined)
     await request({ type: 'cleanUp', node: node.self, isWhole: true });

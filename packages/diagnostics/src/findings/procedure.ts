@@ -1,6 +1,6 @@
 /** Reports the procedures that are in progress, and how to resume or cancel them. */
 import type { StatusFinding, StatusReport } from '@systole/api';
-import { describeProcedure, hasEnded, isServiceProcedure, type Procedure, proceduresIn, scopeOf } from '@systole/cib';
+import { describeProcedure, hasEnded, isServiceProcedure, type Procedure, proceduresIn, serviceOf } from '@systole/cib';
 
 /** `now` is Unix time in milliseconds. */
 export function procedureFindings(
@@ -14,8 +14,7 @@ export function procedureFindings(
 }
 
 /** Selects one of several procedures. */
-export const cancelCommandOf = (procedure: Procedure): string =>
-  `cluster cancel ${scopeOf(procedure)?.service ?? ''}`.trim();
+export const cancelCommandOf = (procedure: Procedure): string => `cluster cancel ${serviceOf(procedure) ?? ''}`.trim();
 
 function findingsOf(
   procedure: Procedure,

@@ -1,5 +1,5 @@
 /** Runs the daemon's part of the procedure that has the turn (`supervise.ts` in `procedures`), and commits its changes. */
-import { type Cib, diff, type Procedure, withQuorum } from '@systole/cib';
+import { type Cib, diff, type Procedure, procedureOfRun, withQuorum } from '@systole/cib';
 import { clusterAuthor, type Controller } from '@systole/crm';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { turnObstacle } from '@systole/procedures/obstacles';
@@ -79,7 +79,7 @@ export class ProcedureSupervisor {
     }
     const next = result.value;
     if (next === undefined) return;
-    const { step = 'finished', failure = step } = next.status.procedure ?? {};
+    const { step = 'finished', failure = step } = procedureOfRun(next.status, procedure.runId) ?? {};
     const command = `${procedure.command}: ${failure}`;
     const request = { type: 'change', change: diff(cib, next), user: clusterAuthor, command } as const;
     this.#context.enqueue({ for: 'crm', input: { type: 'request', requestId: supervisorId, request } });

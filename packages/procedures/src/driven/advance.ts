@@ -1,8 +1,31 @@
 /** Decides the next move of a driven procedure. Each daemon that has quorum asks for it, one move at a time (`driver.ts`). */
-import { type Cib, type Procedure, procedureOfRun, type ServiceOrigin, withoutRun, withProcedure } from '@systole/cib';
+import {
+  type Cib,
+  checkAccess,
+  type Ending,
+  isAclEnabled,
+  type Procedure,
+  procedureOfRun,
+  refusalText,
+  type ServiceOrigin,
+  withOutcome,
+  withOutcomes,
+  withoutRun,
+  withProcedure,
+  withUnreportedOutcome,
+} from '@systole/cib';
 import { defined, type ErrorCode, invariant, SystoleError } from '@systole/kernel';
 import type { ClusterState } from '@systole/pe';
-import { type Failure, inputOf, type Progress, progressOf, startingStep, withProgress } from '../driven-record.ts';
+import {
+  cancelled,
+  type Failure,
+  inputOf,
+  type Progress,
+  progressOf,
+  restrictedUserOf,
+  startingStep,
+  withProgress,
+} from '../driven-record.ts';
 import type { Reply, Request } from '../driven-requests.ts';
 import {
   type Action,
@@ -39,8 +62,6 @@ export interface Kinds {
   readonly stepsOf: (kind: string, input: unknown, holder: string) => readonly Step[] | undefined;
   /** The service that the procedure changes, if any, and the subcommand. */
   readonly subjectOf: (kind: string, input: unknown) => Pick<ServiceOrigin, 'verb' | 'service'> | undefined;
-  /** Keeps what operators must know about a result that no command has read. */
-  readonly keepResult: (cib: Cib, progress: Progress, node: string) => Cib;
 }
 
 /** What a driver knows besides the CIB. */
@@ -55,7 +76,7 @@ interface Local {
 const defaultTimeoutMs = 60_000;
 /** A step that waits fails before it would be reported as stalled. */
 const marginMs = 30_000;
-/** How long the result is kept for the command. */
+/** How long the memory of a procedure that has ended is kept for its command. */
 const endedMs = 10_000;
 
 /** Concurrent procedures share a situation, and evaluating its CIB is most of the cost of a move. */
@@ -75,7 +96,7 @@ export function advance(situation: Situation, { kinds, self, runId, report, last
   if (hasEnded === true) {
     if (!isInCharge || present.now <= deadline * 1000) return undefined;
     // A command that had read the result would have released the turn.
-    return { key, cib: withoutRun(kinds.keepResult(cib, progress, self), runId) };
+    return { key, cib: withoutRun(withUnreportedOutcome(cib, runId), runId) };
   }
   const steps = kinds.stepsOf(procedure.kind, inputOf(procedure), procedure.holder);
   const action = steps && actionAt(steps, progress);
@@ -95,7 +116,12 @@ export function advance(situation: Situation, { kinds, self, runId, report, last
       );
     const liftsBan = ban !== undefined && (isBanHarmful || actionAt(steps, next) === undefined);
     const edited = liftsBan && hasBan(base, ban) ? lifting(ban.id)(base) : base;
-    return { key, cib: withProcedure(edited, entered(procedure, steps, next, present.now, text)) };
+    const moved = entered(procedure, steps, next, present.now, text);
+    const [stored, after] = [withProcedure(edited, moved), progressOf(moved)];
+    if (after?.hasEnded !== true) return { key, cib: stored };
+    // The edited configuration has not been validated yet, and no longer has the secrets of a removed service.
+    const { outcomes = [] } = withOutcome(cib, moved, endingOf(after, present.now)).status;
+    return { key, cib: withOutcomes(stored, outcomes) };
   };
 
   // This applies to a failed procedure too. The action gets a new timeout, because the service starts again.
@@ -117,6 +143,8 @@ export function advance(situation: Situation, { kinds, self, runId, report, last
       procedureOfRun((made.cib ?? cib).status, runId) !== undefined,
       'an action edits the CIB of its own procedure',
     );
+    const denial = made.cib && denialOf(procedure, cib, made.cib);
+    if (denial !== undefined) return fail(denial);
     const kept = {
       ...progress,
       memory: { ...memory, ...made.memory },
@@ -128,11 +156,16 @@ export function advance(situation: Situation, { kinds, self, runId, report, last
     return moveTo({ ...kept, ...next, round: 0 }, made.cib);
   };
 
-  if (isCancelled === true && mayRollBack) return fail({ cause: 'the procedure was cancelled', code: 'refused' });
+  if (isCancelled === true && mayRollBack) return fail(cancelled);
   if (procedure.step === startingStep) return moveTo(progress);
   const result = report?.key === key ? report : undefined;
   if (result?.problem !== undefined) return fail({ cause: result.problem, ...defined({ code: result.code }) });
-  if ('task' in action) return result === undefined ? { key, task: action.task } : commit(done);
+  // Tasks and requests run as root, and no ACL can allow them.
+  const unlessDenied = (next: Next): Next => {
+    const denial = denialOf(procedure, cib);
+    return denial === undefined ? next : fail(denial);
+  };
+  if ('task' in action) return result === undefined ? unlessDenied({ key, task: action.task }) : commit(done);
 
   const isOverdue = present.now > deadline * 1000 - marginMs;
   const decision = decide(action, {
@@ -149,7 +182,23 @@ export function advance(situation: Situation, { kinds, self, runId, report, last
   // A rollback waits for as long as it takes, because its next action relies on this one.
   if (isOverdue && rollback === undefined)
     return fail({ cause: `timed out while ${procedure.step}`, code: 'timedOut' });
-  return decision && { key, ...decision };
+  return decision && unlessDenied({ key, ...decision });
+}
+
+/** Why the procedure's user may not make an edit or, without `after`, act on the machines. The current ACLs apply. */
+function denialOf(procedure: Procedure, cib: Cib, after?: Cib): Failure | undefined {
+  const user = restrictedUserOf(procedure);
+  if (user === undefined || !isAclEnabled(cib.configuration)) return undefined;
+  const what = `continue with ${procedure.step}, which requires "write cib"`;
+  const refusal = checkAccess(cib, user, after ? { type: 'change', after } : { type: 'all', right: 'write', what });
+  return refusal && { cause: refusalText(user, refusal), code: 'permission' };
+}
+
+function endingOf({ rollback, isCancelled, hasStopped }: Progress, now: number): Ending {
+  if (rollback === undefined) return { result: 'succeeded', now };
+  if (rollback.cause === cancelled.cause && isCancelled === true) return { result: 'cancelled', now };
+  const { cause, reasonCode, node: failedOn } = rollback;
+  return { result: hasStopped === true ? 'failed' : 'rolledBack', now, cause, ...defined({ reasonCode, failedOn }) };
 }
 
 function decide(action: Exclude<Action, { readonly task: Task }>, round: Round<object>): Decision<object> {

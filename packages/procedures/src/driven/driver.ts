@@ -1,4 +1,4 @@
-/** What one daemon or command remembers between the moves of a driven procedure. A new driver can continue without it. */
+/** What one daemon remembers between the moves of a driven procedure. A new driver can continue without it. */
 import type { Procedure, ServiceOrigin } from '@systole/cib';
 import type { ErrorCode } from '@systole/kernel';
 import { inputOf } from '../driven-record.ts';
@@ -7,7 +7,7 @@ import { advance, type Kinds, type Next, type Report } from './advance.ts';
 
 /** A survey makes every member run programs. */
 const requestEveryMs = 500;
-/** A command sends the origin in a URL. */
+/** Every step stores the origin in the history. */
 const originCommandMax = 1000;
 
 export class Driver {

@@ -11,7 +11,7 @@ import { formatDuration } from '@systole/kernel';
 import type { ClusterState } from '@systole/pe';
 import { type ClusterFacts, firstOf, isOnlyWarning, obstaclesTo } from '../obstacles.ts';
 import type { Predicting } from '../prediction.ts';
-import { beginStandby, endStandby, failProcedure, mayEndStandby, withData } from '../record.ts';
+import { beginStandby, endStandby, failProcedure, mayEndStandby, released, withData } from '../record.ts';
 import {
   failedTakeovers,
   lastingOutage,
@@ -206,5 +206,7 @@ function afterSync({ cib, present: { now }, procedure, state }: Reboot): Cib | u
     return withProcedure(cib, withData(procedure, { since: isRestored ? String(now) : undefined }));
   // A promotion score may date from before the reboot, until every monitor has run again.
   const waitMs = syncMinMs + Math.min(syncMaxMs, replicaMonitorMs(node, state));
-  return isRestored && now - Number(since) >= waitMs ? withProcedure(cib, undefined) : undefined;
+  return isRestored && now - Number(since) >= waitMs
+    ? released(cib, procedure, { result: 'succeeded', now })
+    : undefined;
 }

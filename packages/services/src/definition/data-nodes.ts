@@ -47,9 +47,10 @@ export interface DataRecordChanges {
 export function dataRecordChanges(cib: Cib, knowledge: NodeKnowledge): DataRecordChanges {
   // A procedure that changes the service may have to restore the attributes as it has found them.
   const isFree = ({ service }: { readonly service: string }): boolean =>
-    !conflictingProcedures(cib.status, { service, keys: [resourceKey(service)] }).some(({ kind }) =>
-      kind.startsWith('service-'),
-    );
+    !conflictingProcedures(cib.status, {
+      kind: 'service-set',
+      scope: { service, keys: [resourceKey(service)] },
+    }).some(({ kind }) => kind.startsWith('service-'));
   const nodes = dataNodeChanges(cib, knowledge).filter(isFree);
   return {
     nodes,

@@ -1,13 +1,5 @@
 /** Plans `service remove`. */
-import {
-  checkAccess,
-  type Cib,
-  type Configuration,
-  diff,
-  refusalText,
-  type ServiceParts,
-  servicesOfConfiguration,
-} from '@systole/cib';
+import { type Cib, type Configuration, diff, type ServiceParts, servicesOfConfiguration } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
 import { setRole } from '@systole/language/edits/resource-meta';
 import { operationTimeouts } from '../parts.ts';
@@ -30,18 +22,6 @@ export function needNoDependents(configuration: Configuration, name: string): vo
       `${dependent} needs ${name}. If it no longer does, run: ${release}. To remove ${name} anyway, use --force`,
     );
   }
-}
-
-/**
- * Refuses before the service is stopped if the ACLs deny its deletion. If they are hidden or use groups, only the daemon can
- * tell, and a denial is rolled back.
- */
-export function needPermission(before: Cib, after: Cib, user: string): void {
-  const { targets, groups } = before.configuration.acls;
-  if (groups.length > 0 || !targets.some(({ id, name = id }) => name === user)) return;
-  const caller = { user, groups: [] };
-  const refusal = checkAccess(before, caller, { type: 'change', after });
-  if (refusal !== undefined) throw new SystoleError('permission', refusalText(caller, refusal));
 }
 
 export const withStopped = (cib: Cib, { tops }: ServiceParts): Cib => ({

@@ -1,23 +1,14 @@
 /** Begins a deploy, for the shell and the console. */
-import {
-  addProcedure,
-  type Cib,
-  declaresHotStandby,
-  hasEnded,
-  reachabilityIn,
-  type TurnClaim,
-  unconditionalValues,
-} from '@systole/cib';
+import { type Cib, declaresHotStandby, reachabilityIn, type TurnClaim, unconditionalValues } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { sh } from '@systole/kernel';
-import { type DrivenClaim, newProcedure } from '@systole/procedures/driven-record';
-import { turnIsTaken } from '@systole/procedures/run';
+import type { DrivenClaim } from '@systole/procedures/driven-record';
 import { stateOf } from '@systole/procedures/services';
 import { crashDetectionMs, operationTimeouts } from '../parts.ts';
 import { endpointsOf } from './clients.ts';
 import { planDeploy } from './restart-order.ts';
 import type { RollPlan } from './restart-plan.ts';
-import { claimScope } from './scope.ts';
+import { beginProcedure } from './turn.ts';
 
 interface DeployRequest {
   readonly name: string;
@@ -74,9 +65,5 @@ export function beginDeploy(
   mayBeConcurrent = false,
 ): Cib {
   const claim = deployClaim(planRoll(cib, present, request), node);
-  const scope = mayBeConcurrent ? claimScope(cib.configuration, claim) : undefined;
-  // A procedure that has ended keeps its turn for a few seconds, only so that its result can be read.
-  const added = addProcedure(cib, newProcedure(claim, { ...author, holder: node, scope }, present.now), hasEnded);
-  if (!added.ok) throw turnIsTaken(added.error, scope);
-  return added.value;
+  return beginProcedure(cib, claim, { ...author, holder: node }, { now: present.now, mayBeConcurrent });
 }

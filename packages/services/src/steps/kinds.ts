@@ -1,7 +1,6 @@
 /** The kinds of driven procedures. Stored positions refer to these steps, so a released kind must keep them. */
 import type { Step } from '@systole/procedures/driven-steps';
 import type { Kinds } from '@systole/procedures/driven/advance';
-import { withDeployFailure } from './deploy-failures.ts';
 import {
   conversionSteps,
   encryptionSteps,
@@ -83,4 +82,4 @@ const subjectOf: Kinds['subjectOf'] = (kind, input) => {
   }
 };
 
-export const kinds: Kinds = { stepsOf, subjectOf, keepResult: withDeployFailure };
+export const kinds: Kinds = { stepsOf, subjectOf };

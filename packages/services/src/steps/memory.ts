@@ -61,8 +61,6 @@ export interface Roll {
 }
 
 export interface ServiceMemory {
-  /** The service of a deploy. The procedure's input is dropped when it ends. */
-  readonly deployed?: string;
   readonly before?: Reachability;
   /** By node, the listening sockets before a new service was started. */
   readonly listeners?: Readonly<Record<string, readonly string[]>>;

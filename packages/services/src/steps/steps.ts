@@ -25,7 +25,6 @@ import {
   verifyingRestored,
 } from './clients.ts';
 import { disabling, type OutsideCopies, restoring, stopping } from './copies-outside.ts';
-import { clearingDeployFailure } from './deploy-failures.ts';
 import {
   atBest,
   clearingFailures,
@@ -221,7 +220,8 @@ export function deploySteps(deploy: ServiceDeploy): readonly ServiceStep[] {
   const restart: ServiceStep =
     deploy.method === 'roll' ? { ...rolling(deploy), undo: [withdraw], isIrreversible: true } : restarting(deploy);
   return [
-    clearingDeployFailure(endpoints.name),
+    // Stored positions count this step.
+    { text: `checking ${endpoints.name}`, decide: () => done },
     markingLogs(endpoints.name),
     recordingReachability(endpoints),
     { ...restart, explain },

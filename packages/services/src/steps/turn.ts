@@ -1,33 +1,58 @@
-/** How a `service` command waits for its turn and takes it, for the shell and the simulator. */
-import type { Procedure, Scope } from '@systole/cib';
+/** How a procedure waits for its turn and takes it, for the shell, the daemon and the simulator. */
+import { type Cib, type Configuration, isServiceProcedure, type Procedure, type Scope } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { awaitFreeTurn, store } from '@systole/procedures/driven-command';
-import type { DrivenClaim } from '@systole/procedures/driven-record';
+import { awaitFreeTurn } from '@systole/procedures/driven-command';
+import { type Author, type DrivenClaim, newProcedure } from '@systole/procedures/driven-record';
+import { begun } from '@systole/procedures/driven/control';
 import type { Steps } from '@systole/procedures/host';
 import type { Run } from '@systole/procedures/run';
+import { kinds } from './kinds.ts';
 import { claimScope, serviceScope } from './scope.ts';
 
-/** @throws SystoleError `refused` if a conflicting procedure is in progress. */
-export const storeService = (run: Run, claim: DrivenClaim): Steps =>
-  store(run, claim, { scopeIn: (configuration) => claimScope(configuration, claim) });
+interface Circumstances {
+  /** Unix time in milliseconds. */
+  readonly now: number;
+  readonly mayBeConcurrent: boolean;
+}
+
+/** The CIB in which the procedure has begun. @throws SystoleError `refused` if a conflicting procedure is in progress. */
+export function beginProcedure(
+  cib: Cib,
+  claim: DrivenClaim,
+  author: Author,
+  { now, mayBeConcurrent }: Circumstances,
+): Cib {
+  const service = kinds.subjectOf(claim.kind, claim.input)?.service;
+  const scope = mayBeConcurrent ? claimScope(cib.configuration, claim) : undefined;
+  // A database setup that cannot be rolled back is resumed by starting it again.
+  const resumes = (other: Procedure): boolean =>
+    !isServiceProcedure(other) &&
+    other.kind === claim.kind &&
+    other.failure !== undefined &&
+    other.data?.['remains'] !== undefined;
+  return begun(cib, newProcedure(claim, { ...author, service, scope }, now), mayBeConcurrent, resumes);
+}
 
 /** A command knows its full scope only after its checks. If it then finds the turn taken, it waits for that scope, and checks again. */
 export class ServiceTurn {
+  readonly #kind: string;
   readonly #service: string;
   #refused: { readonly scope: Scope | undefined } | undefined;
 
-  constructor(service: string) {
+  constructor(kind: string, service: string) {
+    this.#kind = kind;
     this.#service = service;
   }
 
-  /** Returns the procedure that is in the way if it is stuck, or not `isAwaited`. */
-  wait(run: Run, isAwaited: (other: Procedure) => boolean): Steps<Procedure | undefined> {
-    return awaitFreeTurn(run, isAwaited, (configuration) => {
+  /** Returns the procedure that is in the way if it is stuck. */
+  wait(run: Run): Steps<Procedure | undefined> {
+    const scopeIn = (configuration: Configuration): Scope | undefined => {
       const own = serviceScope(configuration, this.#service);
       if (this.#refused === undefined) return own;
       const { scope } = this.#refused;
       return own && scope && { ...own, keys: [...own.keys, ...scope.keys] };
-    });
+    };
+    return awaitFreeTurn(run, this.#kind, { scopeIn });
   }
 
   /** Whether the error says that the turn is taken, so that the command should wait again. */

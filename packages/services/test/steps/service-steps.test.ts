@@ -446,10 +446,12 @@ test('the status reports a failed deploy that no command has seen, until the nex
   const later = { ...present, now: present.now + 200_000 };
   const next = new Driver('n1', kinds).next({ cib, present: later, remaining: [], addressOf: (node) => node });
   const released = next !== undefined && 'cib' in next ? next.cib : expect.unreachable();
-  const warningsIn = (one: Cib): string => failedDeploys(stateOf(one, present))[0]?.text ?? '';
+  const warningsIn = (one: Cib): string => failedDeploys(one, later.now)[0]?.text ?? '';
   expect(warningsIn(released)).toMatch(/^the last deploy of web failed: web is unmanaged/);
   const again = beginDeploy({ ...released, configuration: web.configuration }, present, { name: 'web' }, author);
   expect(warningsIn(drive(again, 'n1', listening, 'preparing to restart web').cib)).toBe('');
+  expect(failedDeploys(released, later.now + 86_400_000)).toEqual([]);
+  expect(warningsIn(cib)).toBe('');
 });
 
 describe('a restarted instance', () => {

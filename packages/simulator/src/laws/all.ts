@@ -41,6 +41,7 @@ import { setupsFinishOrRollBack } from './procedures/s79-database-setups.ts';
 import { joinKeepsQuorum } from './procedures/s80-joins.ts';
 import { oldMachinesStayOut } from './procedures/s81-restore.ts';
 import { serviceChangesAreAtomic } from './procedures/s87-service-changes.ts';
+import { outcomesAreStored } from './procedures/s130-outcomes.ts';
 import { proceduresAreIndependent } from './procedures/s115-concurrent-procedures.ts';
 import { exclusive } from './resources/s1-exclusive.ts';
 import { allowingLeases } from './resources/s1-with-leases.ts';
@@ -141,6 +142,7 @@ const lawsFor = (settings: ClusterSettings, engine: Engine): readonly Law[] => [
   setupsFinishOrRollBack(),
   serviceChangesAreAtomic(settings),
   proceduresAreIndependent(settings),
+  outcomesAreStored(),
   currentCopyStays(),
   neededNodesServe(),
   dampensAttributes(),

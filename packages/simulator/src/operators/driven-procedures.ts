@@ -33,7 +33,7 @@ export class DrivenProcedures {
   }
 
   get unfinished(): string | undefined {
-    return this.#parts.daemons.all.map(([, { cib }]) => cib?.status.procedure).find(isDriven)?.command;
+    return this.#parts.daemons.all.flatMap(([, { cib }]) => proceduresIn(cib?.status ?? {})).find(isDriven)?.command;
   }
 
   /** Runs without driven procedures are spared the ticks. */
@@ -43,7 +43,7 @@ export class DrivenProcedures {
   }
 
   /** A survey reaches the members of the machine's partition. */
-  *fulfil(machine: Machine, request: Request): Procedure<Reply> {
+  *#fulfil(machine: Machine, request: Request): Procedure<Reply> {
     const { events, daemons, machines } = this.#parts;
     switch (request.type) {
       case 'survey': {
@@ -99,7 +99,7 @@ export class DrivenProcedures {
       const { key } = next;
       if ('task' in next)
         driver.report({ key, ...defined({ problem: yield* this.#outside.task(machine, next.task) }) });
-      else if ('request' in next) driver.report({ key, reply: yield* this.fulfil(machine, next.request) });
+      else if ('request' in next) driver.report({ key, reply: yield* this.#fulfil(machine, next.request) });
       else {
         const command = `${procedure.command}: ${procedureOfRun(next.cib.status, runId)?.step ?? 'released'}`;
         const origin = stepOrigin(procedure, kinds) ?? ({ type: 'other' } as const);

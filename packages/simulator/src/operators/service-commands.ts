@@ -3,17 +3,15 @@
  * model of the unit outside the cluster, which starts at boot if it is enabled.
  */
 import type { ServiceSurveyRequest } from '@systole/api';
-import { proceduresIn, scopeOf } from '@systole/cib';
+import { proceduresIn } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { cancel } from '@systole/procedures/cancel';
-import { watchOrCancel } from '@systole/procedures/driven-command';
+import { begin, watchOrCancel } from '@systole/procedures/driven-command';
 import type { DrivenClaim, Progress } from '@systole/procedures/driven-record';
 import type { NodeSurvey } from '@systole/procedures/driven-requests';
-import { driveHere } from '@systole/procedures/driven/drive-here';
 import type { Observation, Steps } from '@systole/procedures/host';
 import type { Run } from '@systole/procedures/run';
-import { kinds } from '@systole/services/steps/kinds';
-import { ServiceTurn, storeService } from '@systole/services/steps/turn';
+import { ServiceTurn } from '@systole/services/steps/turn';
 import type { ServiceCommand, VolumeCommand } from '../plan/operator-command.ts';
 import { commandLineOf, serviceOf } from '../plan/services.ts';
 import { runProcedure } from '../world/daemons/procedure.ts';
@@ -44,16 +42,16 @@ export class ServiceCommands {
 
   command(command: ServiceCommand | VolumeCommand, driven: DrivenProcedures): void {
     const { node, killedAfter, cancelledAfterMs } = command;
-    const machine = this.#parts.machines.get(node);
     const plan = (seen: Observation): DrivenClaim => this.#plan(command, seen);
     function* steps(run: Run): Steps<Progress> {
-      if (command.type === 'service' && command.isDrivenByCommand === true)
-        return yield* driveHere(run, plan(yield* run.observe()), kinds);
-      const turn = new ServiceTurn(serviceOf(command));
+      const turn = new ServiceTurn(
+        command.type === 'service' ? `service-${command.verb}` : command.type,
+        serviceOf(command),
+      );
       for (;;) {
-        const holder = yield* turn.wait(run, () => true);
+        const holder = yield* turn.wait(run);
         try {
-          yield* storeService(run, plan(yield* run.observe()));
+          yield* begin(run, plan(yield* run.observe()));
           return yield* watchOrCancel(run, run.options.runId);
         } catch (error) {
           if (holder !== undefined || !turn.noteRefusal(error)) throw error;
@@ -66,8 +64,7 @@ export class ServiceCommands {
     }
     driven.start();
     if (command.type === 'deploy') this.#ports.install(command.resource, command.isUnreachable === true);
-    const host = { request: (request: Parameters<DrivenProcedures['fulfil']>[1]) => driven.fulfil(machine, request) };
-    runProcedure(new Terminal(this.#parts, node).command(commandLineOf(command), reported, { killedAfter, host }));
+    runProcedure(new Terminal(this.#parts, node).command(commandLineOf(command), reported, { killedAfter }));
     if (cancelledAfterMs !== undefined)
       this.#parts.events.after(cancelledAfterMs, () => this.#cancel(node, serviceOf(command)));
   }
@@ -115,9 +112,7 @@ export class ServiceCommands {
 
   #cancel(node: number, service: string): void {
     const terminal = new Terminal(this.#parts, (node % this.#parts.machines.all.length) + 1);
-    const procedure = proceduresIn(terminal.seen?.cib.status ?? {}).find(
-      (one) => (scopeOf(one)?.service ?? service) === service,
-    );
+    const procedure = proceduresIn(terminal.seen?.cib.status ?? {}).find((one) => one.data?.['service'] === service);
     if (procedure !== undefined) runProcedure(terminal.command('cluster cancel', (run) => cancel(run, procedure)));
   }
 }

@@ -1,12 +1,14 @@
 /** An operator's terminal on one machine. It runs the shipped procedures against that machine's daemon, as the shell does. */
 import type { Loss, NetworkChange } from '@systole/api';
-import { type Cib, diff, mayStillRun } from '@systole/cib';
+import { type Cib, diff, mayStillRun, outcomeOfRun, procedureOfRun } from '@systole/cib';
 import { strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { epoch, type Epoch, instant, type Instant, nodeIdOf, SystoleError } from '@systole/kernel';
 import type { ClusterNode, NodeRequest } from '@systole/node';
+import { controlled } from '@systole/procedures/driven/control';
 import type { Calls, Observation, ProcedureHost, Steps } from '@systole/procedures/host';
 import { isOnlyRetrying } from '@systole/procedures/retries';
 import { Run } from '@systole/procedures/run';
+import { beginProcedure } from '@systole/services/steps/turn';
 import { quorumOn } from '@systole/status/disk-problems';
 import { lockspaceRows } from '@systole/status/lockspace-rows';
 import { quorumReport } from '@systole/status/messaging-facts';
@@ -173,8 +175,24 @@ export class Terminal {
       case 'assess':
         return this.#assess(this.#node ?? unavailable(), ...(args as Arguments<'assess'>));
       case 'change': {
-        const [change, command, origin] = args as Arguments<'change'>;
-        return yield* this.#send(command, { type: 'change', change, user: 'root', command, ...(origin && { origin }) });
+        const [change, command] = args as Arguments<'change'>;
+        return yield* this.#send(command, { type: 'change', change, user: 'root', command });
+      }
+      case 'begin': {
+        const [claim, author] = args as Arguments<'begin'>;
+        const { cib, self, mayRunProceduresConcurrently: mayBeConcurrent } = this.#node ?? unavailable();
+        if ((procedureOfRun(cib.status, runId) ?? outcomeOfRun(cib.status, runId)) !== undefined) return undefined;
+        const now = this.#machine.wall();
+        const after = beginProcedure(cib, claim, { ...author, holder: self }, { now, mayBeConcurrent });
+        return yield* this.#commit(`${claim.command}: starting`, cib, after);
+      }
+      case 'control': {
+        const [run, action] = args as Arguments<'control'>;
+        const { cib } = this.#node ?? unavailable();
+        const procedure = procedureOfRun(cib.status, run);
+        if (procedure === undefined) return undefined;
+        const after = controlled(cib, procedure, action, this.#machine.wall());
+        return yield* this.#commit(`${procedure.command}: ${action}`, cib, after);
       }
       case 'changeSettings': {
         const [change, isDryRun] = args as Arguments<'changeSettings'>;
@@ -197,6 +215,10 @@ export class Terminal {
       case 'progress':
         return undefined;
     }
+  }
+
+  #commit(command: string, before: Cib, after: Cib): Procedure {
+    return this.#send(command, { type: 'change', change: diff(before, after), user: 'root', command });
   }
 
   *#send(text: string, request: NodeRequest): Procedure {

@@ -198,8 +198,6 @@ export type ServiceCommand =
     readonly cancelledAfterMs?: number;
     /** The restarted instances pass their check, but listen only on the loopback interface. */
     readonly isUnreachable?: boolean;
-    /** The command executes the steps itself, as for a user who may not store a procedure. Not for a deploy. */
-    readonly isDrivenByCommand?: boolean;
   };
 
 /** `postgresql setup` on `node`, which creates the deleted resources `db` and `address`. Another node may cancel it. */

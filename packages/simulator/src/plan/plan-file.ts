@@ -46,7 +46,6 @@ const serviceFields = {
   killedAfter: Type.Optional(whole),
   cancelledAfterMs: Type.Optional(ms),
   isUnreachable: flag,
-  isDrivenByCommand: flag,
 };
 
 const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {

@@ -1,4 +1,4 @@
-/** Plans in which a service is added, changed or removed, while its start fails and the command or a node dies. */
+/** Plans in which a service is added, changed or removed, while its start fails and the command or a node dies, or another node reboots. */
 import { between, pick, share } from '../determinism/random-choices.ts';
 import { type Fault, nodeFault, operatorFault } from './fault.ts';
 import { type FaultPlan, withEntries } from './fault-plan.ts';
@@ -42,9 +42,12 @@ export function serviceChangePlan(seed: number): FaultPlan {
   };
   const victim = has('serviceLosesOwn', 0.7) ? node : between(1, nodes, seed, 'serviceVictim');
   const loss = nodeFault(pick(['power', 'crash', 'leave'] as const, seed, 'serviceLoss'), victim, 3000);
+  const updateMs = between(4000, 2 * CHANGE_MS, seed, 'serviceUpdate');
+  const reboot = operatorFault({ type: 'reboot', node: (node % nodes) + 1, updateMs, update: 'works' });
   const at = startupMs(settings) + 15_000;
   return withEntries({ seed, settings, faultsMs: at + 40_000, entries: [] }, [
     ...(verb !== 'remove' && has('serviceFails', 0.3) ? [{ at: at - 1, fault: failure }] : []),
+    ...(verb !== 'set' && nodes === 3 && has('serviceBesideReboot', 0.5) ? [{ at: at - 7000, fault: reboot }] : []),
     { at, fault: command },
     ...(has('serviceTroubled', 0.6) ? [{ at: at + between(100, CHANGE_MS, seed, 'serviceLossAt'), fault: loss }] : []),
   ]);

@@ -120,7 +120,9 @@ async function matchPair(context: Context, request: SetupRequest): Promise<Outco
   if (!isDryRun)
     await execute(
       context,
-      awaitFreeTurn(startRun(context), (other) => other.kind.startsWith('postgresql-') || isServiceProcedure(other)),
+      awaitFreeTurn(startRun(context), 'postgresql-primary', {
+        isAwaited: (other) => other.kind.startsWith('postgresql-') || isServiceProcedure(other),
+      }),
     );
   const [cib, report] = await Promise.all([liveCib(context), context.client.status()]);
   const draft = new Draft(cib.configuration);

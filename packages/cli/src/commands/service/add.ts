@@ -1,5 +1,5 @@
 /** `systole service add`: checks the nodes, creates a service from a recipe, and rolls back if it does not start. */
-import { mustRunOnce, proceduresIn, recoveryClass, resourceIdOf, scopeOf } from '@systole/cib';
+import { mustRunOnce, proceduresIn, recoveryClass, resourceIdOf, serviceOf } from '@systole/cib';
 import { indented, sh, SystoleError } from '@systole/kernel';
 import { progressOf } from '@systole/procedures/driven-record';
 import { refused } from '@systole/procedures/run';
@@ -131,7 +131,7 @@ function explainingTheWait(context: Context, { name, settings: { check } }: Serv
   let [explainedAt, explained] = [performance.now(), ''];
   const explain = async (url: string): Promise<void> => {
     const status = await context.client.status();
-    const procedure = proceduresIn(status).find((one) => (scopeOf(one)?.service ?? name) === name);
+    const procedure = proceduresIn(status).find((one) => serviceOf(one) === name);
     const [node] = status.resources.flatMap(({ id, role, nodes }) =>
       role === 'Starting' && ids.includes(resourceIdOf(id)) ? nodes : [],
     );

@@ -1,22 +1,16 @@
-/** Runs the procedure of a `service` command. The daemons drive it if they can, and otherwise the command runs the same steps. */
-import process from 'node:process';
+/** Has the daemons run the procedure of a `service` command, and reports its progress. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describeProcedure, isServiceProcedure, maskArguments, type Procedure } from '@systole/cib';
+import { maskArguments, type Procedure } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
-import { watchOrCancel } from '@systole/procedures/driven-command';
+import { begin, watchOrCancel } from '@systole/procedures/driven-command';
 import type { DrivenClaim, Progress } from '@systole/procedures/driven-record';
-import type { Reply, Request } from '@systole/procedures/driven-requests';
 import type { Step } from '@systole/procedures/driven-steps';
-import { driveHere } from '@systole/procedures/driven/drive-here';
 import { kinds } from '@systole/services/steps/kinds';
 import type { ServiceMemory } from '@systole/services/steps/memory';
-import { ServiceTurn, storeService } from '@systole/services/steps/turn';
-import { present } from '../../host/time-zone.ts';
+import { ServiceTurn } from '@systole/services/steps/turn';
 import type { Context } from '../../shell/context.ts';
-import { ignoreRequestError } from '../../shell/failure.ts';
-import { interrupt, onInterrupt } from '../../shell/interrupt.ts';
+import { onInterrupt } from '../../shell/interrupt.ts';
 import { executeOn, hostOf, startRun } from '../../shell/procedure.ts';
-import { survey } from '../../shell/survey.ts';
 import { announce } from './report.ts';
 
 export interface Turn {
@@ -29,16 +23,10 @@ interface Watcher {
   readonly progress?: (step: string, isRollback: boolean) => void;
   /** Called between two observations. */
   readonly poll?: () => Promise<void>;
-  /** Called before the command executes the steps for a user who may not run procedures. It can refuse by throwing. */
-  readonly checkPermissions?: () => void;
 }
 
 /** The history accepts 4096 characters, including the step. */
 const commandLengthMax = 3000;
-
-/** Services can be added and removed during the procedure of a node, which may take hours. */
-const mayBypass = (kind: string, other: Procedure): boolean =>
-  (kind === 'service-add' || kind === 'service-remove') && !isServiceProcedure(other);
 
 /** The command line for the status and the history. */
 export const commandLine = (verb: string, args: readonly string[]): string =>
@@ -56,12 +44,9 @@ export async function inTurn<Result>(
 ): Promise<Result> {
   if (context.options.isDryRun) return await attempt({ holder: undefined });
   const host = { ...hostOf(context), progress: (text: string) => announce(context, `${text} …`) };
-  const turn = new ServiceTurn(service);
+  const turn = new ServiceTurn(kind, service);
   for (;;) {
-    const holder = await executeOn(
-      host,
-      turn.wait(startRun(context), (other) => !mayBypass(kind, other)),
-    );
+    const holder = await executeOn(host, turn.wait(startRun(context)));
     try {
       return await attempt({ holder });
     } catch (error) {
@@ -73,9 +58,9 @@ export async function inTurn<Result>(
 /** Returns the final progress. Ctrl-C rolls the procedure back. */
 export async function runService(
   context: Context,
-  { holder }: Turn,
+  _turn: Turn,
   claim: DrivenClaim,
-  { progress, poll, checkPermissions }: Watcher = {},
+  { progress, poll }: Watcher = {},
 ): Promise<Progress<ServiceMemory>> {
   let [interrupts, handled] = [0, 0];
   const stopListening = onInterrupt(() => (interrupts += 1));
@@ -88,7 +73,6 @@ export async function runService(
       if (at?.rollback !== undefined) progress(text, true);
       else if (at === undefined || isAnnounced(steps, text, at)) progress(text, false);
     },
-    request: (request: Request) => fulfil(context, request),
     sleep: async (ms: number): Promise<void> => {
       await Promise.all([sleep(ms), poll?.()]);
       if (handled === interrupts) return;
@@ -96,31 +80,9 @@ export async function runService(
       throw new SystoleError('timedOut', 'interrupted', { details: { isInterrupted: true } });
     },
   };
-  // No daemon would continue the steps, so a closed terminal or a timeout of the caller is handled like Ctrl-C.
-  const onSignal = (): void => void (interrupts === 0 && interrupt());
-  const here = async (): Promise<Progress> => {
-    process.on('SIGTERM', onSignal).on('SIGHUP', onSignal);
-    return await executeOn(host, driveHere(startRun(context), claim, kinds)).finally(() =>
-      process.off('SIGTERM', onSignal).off('SIGHUP', onSignal),
-    );
-  };
+  const run = startRun(context);
   const execute = async (): Promise<Progress> => {
-    if (holder !== undefined && mayBypass(claim.kind, holder)) {
-      context.remark(
-        `note: ${describeProcedure(holder)} is in progress, so the cluster cannot continue this command if it is killed`,
-      );
-      return await here();
-    }
-    const run = startRun(context);
-    try {
-      await executeOn(host, storeService(run, claim));
-    } catch (error) {
-      // An ACL may allow the removal of a service, but no procedures.
-      if (!(error instanceof SystoleError) || error.code !== 'permission' || claim.kind !== 'service-remove')
-        throw error;
-      checkPermissions?.();
-      return await here();
-    }
+    await executeOn(host, begin(run, claim));
     return await executeOn(host, watchOrCancel(run, run.options.runId));
   };
   const result = await execute().finally(stopListening);
@@ -132,26 +94,6 @@ export async function runService(
 /** Consecutive steps share their text, and only its first appearance is reported. A later round has described itself. */
 const isAnnounced = (steps: readonly Step[], text: string, { round = 0 }: Progress): boolean =>
   round > 0 || steps.some((step) => step.isAnnounced === true && step.text === text);
-
-async function fulfil(context: Context, request: Request): Promise<Reply> {
-  const { client } = context;
-  const attempt = async (): Promise<Reply> => {
-    switch (request.type) {
-      case 'survey':
-        return { surveys: (await survey(context, request.survey)).nodes };
-      case 'logs':
-        return { logs: (await client.getResourceLogs({ resource: request.resource, lines: request.lines })).logs };
-      case 'cleanUp':
-        for (const target of request.targets) await client.cleanUp(target);
-        return { isCleaned: true };
-      case 'settle': {
-        const { settled } = await import('@systole/diagnostics/decision/stranded-services');
-        return { settled: settled(request.cib, present()) };
-      }
-    }
-  };
-  return (await attempt().catch(ignoreRequestError)) ?? {};
-}
 
 /** Prints the steps even without a terminal, so that the log of a pipeline shows them. A rollback is announced once. */
 export function announcing(context: Context): NonNullable<Watcher['progress']> {

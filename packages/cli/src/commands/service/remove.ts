@@ -1,11 +1,10 @@
 /** `systole service remove`: stops a service with its own timeouts, and only then deletes it. */
-import { userInfo } from 'node:os';
 import { describeProcedure, resourceIdOf } from '@systole/cib';
 import { defined, sh, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { progressOf } from '@systole/procedures/driven-record';
 import { stepOrigin } from '@systole/procedures/driven/driver';
-import { needNoDependents, needPermission, planRemoval, withStopped } from '@systole/services/definition/removal';
+import { needNoDependents, planRemoval, withStopped } from '@systole/services/definition/removal';
 import { readSettings } from '@systole/services/definition/settings';
 import { serviceNamed } from '@systole/services/parts';
 import { kinds } from '@systole/services/steps/kinds';
@@ -61,15 +60,8 @@ export async function remove(context: Context, name: string): Promise<void> {
     if (configuration.resources.length > 0) await warnOfRiskyChange(context, cib, { ...cib, configuration });
     const input = planRemoval(cib, service, volume);
     const command = commandLine('remove', [name]);
-    const progress = await runService(
-      context,
-      turn,
-      { kind, node: volume?.newest?.node ?? status.node, command, input },
-      {
-        ...(volume && { progress: announcing(context) }),
-        checkPermissions: () => needPermission(cib, { ...cib, configuration }, userInfo().username),
-      },
-    );
+    const claim = { kind, node: volume?.newest?.node ?? status.node, command, input };
+    const progress = await runService(context, turn, claim, volume && { progress: announcing(context) });
     await needSuccess(context, name, progress, { verb: 'removed' });
     for (const remark of rest.remarks) context.remark(remark);
     const units = readSettings(cib.configuration, service).programs.filter((program) => program.kind === 'unit');

@@ -15,6 +15,7 @@ import { serviceNamed } from '@systole/services/parts';
 import { declarationAdvice, isUnknown } from '@systole/services/state/service-data';
 import { table } from '../../render/table.ts';
 import type { Context } from '../../shell/context.ts';
+import { outcomeRows } from './last-outcome.ts';
 
 type Rows = readonly (readonly string[])[];
 
@@ -46,7 +47,8 @@ function comparisonRows(configuration: Configuration, service: ServiceParts, { s
 }
 
 export async function show(context: Context, name: string): Promise<void> {
-  const { configuration } = await context.client.cib();
+  const { configuration, status } = await context.client.cib();
+  const lastOutcome = status.outcomes?.find((one) => one.service === name);
   const service = serviceNamed(configuration, name);
   const settings = withoutSecretSettings(readSettings(configuration, service));
   const { programs, addresses, isForking = false, ...rest } = settings;
@@ -72,7 +74,7 @@ export async function show(context: Context, name: string): Promise<void> {
       volume: { directories, disks: copies.map(({ node, disk }) => ({ node, disk })), sizeMib, port, encrypt, strict },
     }),
     resources: service.ids,
-    ...defined({ storage: data, clients }),
+    ...defined({ storage: data, clients, lastOutcome }),
   };
   const rows = [
     ['service', name],
@@ -81,6 +83,7 @@ export async function show(context: Context, name: string): Promise<void> {
     ...ofVolume,
     ...storageRows(service, data),
     ...clientRows(clients),
+    ...outcomeRows(lastOutcome),
     ['resources', service.ids.join(', ')],
   ];
   context.answer(facts, table(rows.map(([option = '', value = '']) => [`${option}:`, value])));

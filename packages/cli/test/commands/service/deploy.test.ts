@@ -47,9 +47,7 @@ async function storedPlan(line: string): Promise<RollPlan> {
   await once(daemon.listen(socket), 'listening');
   const context = new Context(readOptions([]).options, quietTerminal, socket);
   await expect(deploy(context, line.split(' '))).rejects.toThrow('read-only');
-  let plan = '{}';
-  JSON.parse((await posted[0]) ?? '', (key, value: unknown) => (key === 'input' ? (plan = String(value)) : value));
-  return JSON.parse(plan) as RollPlan;
+  return (JSON.parse((await posted[0]) ?? '') as { readonly input: RollPlan }).input;
 }
 
 test.for([

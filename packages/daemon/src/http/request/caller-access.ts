@@ -18,12 +18,13 @@ import {
   readableCib,
   refusalText,
   resourceIdOf,
+  withOutcomes,
   withProcedures,
 } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import { defined } from '@systole/kernel';
 import type { NodeRequest, ClusterQuery } from '@systole/node';
-import { isDriven } from '@systole/procedures/driven-record';
+import { isDriven, restrictedUserOf } from '@systole/procedures/driven-record';
 import { changesRefused } from '@systole/status/disk-problems';
 import type { Backend, Caller } from './backend.ts';
 import { refusalOfFailingRestart } from './failing-restart.ts';
@@ -62,10 +63,17 @@ export class CallerAccess {
   cib(): Cib {
     const { cib } = this.#backend.node;
     if (!this.isBound) return cib;
-    // No permission can select a procedure, which may describe any part of the configuration.
-    const procedures = this.readsAll ? proceduresIn(cib.status) : [];
+    // No permission can select a procedure, which may describe any part of the configuration. Users see their own.
+    const { readsAll, caller } = this;
+    const procedures = proceduresIn(cib.status).filter(
+      (one) => readsAll || restrictedUserOf(one)?.user === caller.user,
+    );
+    const outcomes = (cib.status.outcomes ?? []).filter(({ user }) => readsAll || user === caller.user);
     const isMasked = procedures.length > 0 && !this.writesAll;
-    return withProcedures(readableCib(cib, this.caller), isMasked ? maskSecrets(procedures) : procedures);
+    return withProcedures(
+      withOutcomes(readableCib(cib, caller), outcomes),
+      isMasked ? maskSecrets(procedures) : procedures,
+    );
   }
 
   /** The current configuration, filtered by the caller's permissions. */

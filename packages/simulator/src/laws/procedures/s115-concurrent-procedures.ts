@@ -1,4 +1,4 @@
-/** S115: procedures run together only if their services are unrelated, and then none changes the service of another. */
+/** S115: procedures run together only if their services are unrelated, and then none changes the service of another. Only an addition or a removal runs beside the procedure of a node. */
 import { type Cib, hasEnded, isServiceProcedure, type Procedure, proceduresIn } from '@systole/cib';
 import { commandLineOf, serviceOf } from '../../plan/services.ts';
 import type { ClusterSettings } from '../../plan/settings.ts';
@@ -20,7 +20,9 @@ export function proceduresAreIndependent({ resources }: ClusterSettings): Law {
   const overlap = (cib: Cib): string | undefined => {
     const all = proceduresIn(cib.status);
     const areRelated = (a: Procedure, b: Procedure): boolean =>
-      !isServiceProcedure(a) || serviceIn(a) === serviceIn(b) || needs(cib, serviceIn(a), serviceIn(b));
+      isServiceProcedure(a)
+        ? isServiceProcedure(b) && (serviceIn(a) === serviceIn(b) || needs(cib, serviceIn(a), serviceIn(b)))
+        : a !== all[0] || !/^service (?:add|remove) /.test(b.command);
     const [pair] = all.flatMap((a) => all.flatMap((b) => (a !== b && areRelated(a, b) ? { a, b } : [])));
     return pair && `"${pair.a.command}" and "${pair.b.command}" are in progress together`;
   };

@@ -1,0 +1,26 @@
+/** How `service show` describes the last procedure of a service. */
+import type { ProcedureOutcome } from '@systole/cib';
+import { epoch, printable } from '@systole/kernel';
+import { formatDate } from '@systole/kernel/format-date';
+import { clusterTimeZone } from '../../host/time-zone.ts';
+
+const results: Readonly<Record<ProcedureOutcome['result'], string>> = {
+  succeeded: 'succeeded',
+  rolledBack: 'was rolled back',
+  failed: 'failed',
+  cancelled: 'was cancelled',
+  abandoned: 'was abandoned',
+};
+
+export function outcomeRows(outcome: ProcedureOutcome | undefined): readonly (readonly string[])[] {
+  if (outcome === undefined) return [];
+  const { command, user, holder, endedAt, result, cause } = outcome;
+  const at = formatDate('%F %T', epoch(endedAt * 1000), clusterTimeZone());
+  return [
+    ['last command', printable(`${command} (${user} on ${holder})`)],
+    [
+      'result',
+      printable(`${results[result]} at ${at}${cause === undefined ? '' : `: ${cause.replaceAll(/\n\s*/g, ' ')}`}`),
+    ],
+  ];
+}
