@@ -13,7 +13,7 @@ const receiver = '10.77.0.250';
 const configuration = `
 primitive db ocf:systole:stateful params state=/run/db op monitor interval=1s role=Promoted op monitor interval=1100ms role=Unpromoted
 clone dbs db meta promotable=true
-alert chat systole:webhook meta digest=1s to http://${receiver}:8000/hook
+alert chat systole:webhook meta digest=1s summary=2s to http://${receiver}:8000/hook
 property fencing-enabled=false
 `;
 

@@ -218,7 +218,7 @@ const controller = {
   },
   gaveWay: { type: 'gaveWay', configuration: emptyCib.configuration, what: 'a change', at: 1 },
   outages: { type: 'outages', down: ['db', 'web'], begun: ['web'], ended: ['mail'] },
-  alerted: { type: 'alerted', recipient: 'ops anna', events: ['1.2.0'] },
+  alerted: { type: 'alerted', held: [{ ageMs: 1000 }], recipient: 'ops anna', events: ['1.2.0'] },
   relayed: {
     type: 'relayed',
     node: 'r1',

@@ -1,12 +1,12 @@
 /**
- * Sends the built-in notifications (webhook and email). Events that occur within a few seconds are combined into one
- * message, sent by one member.
+ * Sends the built-in notifications (webhook and email). Events are combined into messages (`urgency.ts` decides when), and
+ * one member sends each.
  *
  * Every member queues every event. The highest-ranking member that saw an event sends it and then broadcasts that it
  * has done so. If that member is lost, the next one takes over. An event is therefore never dropped, and is sent twice
  * only if its sender dies between delivery and the broadcast.
  */
-import type { ViewMember } from '@systole/crm';
+import type { CrmEffect, ViewMember } from '@systole/crm';
 import { elapsed, type Instant, later, type ProcessEnded, type QueueUsage } from '@systole/kernel';
 import type { AlertsContext } from './context.ts';
 import { describeEvent } from './describe-event.ts';
@@ -16,18 +16,21 @@ import { messageProgram } from './recipient-program.ts';
 import { allRecipients, isBuiltIn, keyOf, type Recipient, recipientsOf } from './recipients.ts';
 import { DeliveredEvents } from './delivered-events.ts';
 import { isForBuiltInSenders, type NotifiableEvent } from './notifiable-event.ts';
+import { messageDueAt, RepeatedFailures, urgencyOf, type Waiting } from './urgency.ts';
 
 /** One run of a node's daemon. A restarted daemon is a different member, because it has lost its queue. */
 type Member = `${string}/${number}`;
 
 const memberOf = ({ name, incarnation }: ViewMember): Member => `${name}/${incarnation}`;
 
-interface Pending {
+interface Pending extends Waiting {
   readonly event: NotifiableEvent;
-  /** Members that saw the event, in order of rank. */
+  /** Members that saw the event, in order of rank, and then those to which it was passed on. */
   readonly seenBy: readonly Member[];
-  readonly since: Instant;
 }
+
+/** An event that waits for a summary, as it is passed on to new members. */
+type Held = Omit<Pending, 'since'> & { readonly ageMs: number };
 
 interface Outbox {
   recipient: Recipient;
@@ -74,8 +77,11 @@ export class MessageSender {
   #count = 0;
   #leavingSince: Instant | undefined;
   readonly #delivered = new DeliveredEvents();
-  /** When to broadcast the list of delivered events. */
+  /** When to broadcast the delivered and the waiting events. */
   #reportAt: Instant | undefined;
+  readonly #failures = new RepeatedFailures();
+  /** When a procedure was last seen in progress. */
+  #procedureAt: Instant | undefined;
 
   constructor(context: AlertsContext) {
     this.#context = context;
@@ -105,10 +111,19 @@ export class MessageSender {
     this.#reportAt = isMeeting ? later(this.#context.now, reportMs) : undefined;
   }
 
-  /** Broadcasts the delivered events, so that returning members can remove them from their queues. */
-  #broadcastDelivered(): void {
+  /**
+   * Returning members remove the delivered events from their queues, and add those that wait for a summary. Otherwise a rolling
+   * reboot would restart every member that has them.
+   */
+  #broadcastQueues(): void {
     this.#reportAt = undefined;
     for (const [recipient, events] of this.#delivered.all) this.#context.emit({ type: 'alerted', recipient, events });
+    for (const [recipient, { pending }] of this.#outboxes) {
+      const held = pending
+        .filter(({ urgency }) => urgency !== 'urgent')
+        .map(({ since, ...one }): Held => ({ ...one, ageMs: elapsed(since, this.#context.now) }));
+      if (held.length > 0) this.#context.emit({ type: 'alerted', recipient, events: [], held });
+    }
   }
 
   /**
@@ -118,8 +133,8 @@ export class MessageSender {
   #waitForDepartures(): void {
     const soon = later(this.#context.now, settleMs);
     for (const outbox of this.#outboxes.values()) {
-      const since = outbox.pending[0]?.since ?? this.#context.now;
-      const isOverdue = later(since, outbox.recipient.digestMs + settleMaxMs) < soon;
+      if (outbox.pending.length === 0) continue;
+      const isOverdue = later(messageDueAt(outbox.pending, outbox.recipient, this.#procedureAt), settleMaxMs) < soon;
       const isWaiting = outbox.nextAt > this.#context.now;
       if (outbox.nextAt < soon && !(isOverdue && isWaiting)) outbox.nextAt = soon;
     }
@@ -130,31 +145,60 @@ export class MessageSender {
     const { cib, timeZone } = this.#context.options;
     const isDeparture = event.kind === 'node' && event.state !== 'member';
     const seenBy = isDeparture ? this.#companions : this.#members;
-    for (const recipient of recipientsOf(cib().configuration, event, { at: event.at, timeZone })) {
-      if (!isBuiltIn(recipient)) continue;
-      const key = keyOf(recipient);
-      const now = this.#context.now;
-      const outbox = this.#outboxes.get(key) ?? { recipient, pending: [], omittedCount: 0, attempts: 0, nextAt: now };
-      this.#outboxes.set(key, outbox);
-      outbox.recipient = recipient;
-      const pending = [...outbox.pending, { event, seenBy, since: now }];
-      outbox.omittedCount += Math.max(0, pending.length - pendingMax);
-      outbox.pending = pending.slice(-pendingMax);
+    const recipients = recipientsOf(cib().configuration, event, { at: event.at, timeZone }).filter(isBuiltIn);
+    if (recipients.length === 0) return;
+    const since = this.#context.now;
+    const urgency = this.#failures.isRepeat(event, since) ? 'routine' : urgencyOf(event);
+    for (const recipient of recipients) {
+      const outbox = this.#outboxOf(recipient);
+      enqueue(outbox, [...outbox.pending, { event, seenBy, since, urgency }]);
     }
   }
 
+  #outboxOf(recipient: Recipient): Outbox {
+    const empty = { recipient, pending: [], omittedCount: 0, attempts: 0, nextAt: this.#context.now };
+    return Object.assign(this.#outboxes.getOrInsert(keyOf(recipient), empty), { recipient });
+  }
+
+  /** The operator may have removed or corrected a recipient since its events were queued. */
+  #configured(key: string): Recipient | undefined {
+    const { cib, wallClock, timeZone } = this.#context.options;
+    return allRecipients(cib().configuration, { at: wallClock(), timeZone }).find(
+      (one) => keyOf(one) === key && isBuiltIn(one),
+    );
+  }
+
   /** A member has delivered these events to the recipient, or has given up on them. */
-  alerted({ recipient, events }: { readonly recipient: string; readonly events: readonly string[] }): void {
+  alerted({ recipient, events, held }: Extract<CrmEffect, { type: 'alerted' }>): void {
     this.#delivered.add(recipient, events);
     const outbox = this.#outboxes.get(recipient);
     if (outbox !== undefined) remove(outbox, events);
+    if (held !== undefined) this.#adopt(recipient, held as readonly Held[]);
+  }
+
+  /** Every present member now has these events. Their sender does not change. */
+  #adopt(key: string, held: readonly Held[]): void {
+    const recipient = this.#configured(key);
+    if (recipient === undefined) return;
+    const outbox = this.#outboxOf(recipient);
+    const known = new Map(outbox.pending.map((one) => [one.event.id, one]));
+    for (const { ageMs, ...one } of held) {
+      if (this.#delivered.all.get(key)?.includes(one.event.id) === true) continue;
+      const pending = known.get(one.event.id) ?? { ...one, since: later(this.#context.now, -ageMs) };
+      known.set(one.event.id, { ...pending, seenBy: [...new Set([...pending.seenBy, ...this.#members])] });
+    }
+    enqueue(
+      outbox,
+      [...known.values()].toSorted((a, b) => a.since - b.since),
+    );
   }
 
   /** Sends the messages that are due. Returns when to call again if nothing happens earlier. */
   startNext(): Instant | undefined {
     const { now } = this.#context;
     if (this.#context.options.isLeaving()) this.#leavingSince ??= now;
-    if (this.#reportAt !== undefined && this.#reportAt <= now) this.#broadcastDelivered();
+    if (this.#reportAt !== undefined && this.#reportAt <= now) this.#broadcastQueues();
+    if (this.#outboxes.size > 0 && this.#context.options.cib().status.procedure !== undefined) this.#procedureAt = now;
     let next = this.#reportAt;
     for (const [key, outbox] of this.#outboxes) {
       this.#giveUp(outbox);
@@ -171,23 +215,19 @@ export class MessageSender {
     seenBy.find((member) => this.#members.includes(member)) === this.#self;
 
   #dueAt({ pending, recipient, sending, nextAt }: Outbox): Instant | undefined {
-    const first = sending === undefined ? pending.find(this.#isOurs) : undefined;
-    if (first === undefined) return undefined;
-    const times = [later(first.since, recipient.digestMs), nextAt];
+    const ours = sending === undefined ? pending.filter(this.#isOurs) : [];
+    if (ours.length === 0) return undefined;
+    const times = [messageDueAt(ours, recipient, this.#procedureAt), nextAt];
     if (this.#leavingSince !== undefined && this.#members.length > 1) times.push(later(this.#leavingSince, leavingMs));
     const readyAt = times.reduce((last, at) => (at > last ? at : last));
     // Partitions that merge can each have seen the same node leave. Their senders take turns, in order of rank.
-    const turn = first.event.kind === 'node' ? Math.max(0, this.#members.indexOf(this.#self)) : 0;
+    const turn = ours.some(({ event }) => event.kind === 'node') ? Math.max(0, this.#members.indexOf(this.#self)) : 0;
     return later(readyAt, turn * turnMs);
   }
 
   #send(outbox: Outbox): void {
     const { options } = this.#context;
-    // The operator may have removed or corrected the recipient since the events were queued.
-    const recipient = allRecipients(options.cib().configuration, {
-      at: options.wallClock(),
-      timeZone: options.timeZone,
-    }).find((one) => keyOf(one) === keyOf(outbox.recipient) && isBuiltIn(one));
+    const recipient = this.#configured(keyOf(outbox.recipient));
     if (recipient === undefined) return void this.#outboxes.delete(keyOf(outbox.recipient));
     const { omittedCount } = outbox;
     outbox.recipient = recipient;
@@ -262,6 +302,15 @@ export class MessageSender {
       if (outbox.sending === undefined && outbox.pending.some(isLast)) this.#send(outbox);
     }
   }
+}
+
+/** If the queue is full, the oldest routine events go first. */
+function enqueue(outbox: Outbox, pending: readonly Pending[]): void {
+  const isRoutine = ({ urgency }: Pending): number => Number(urgency === 'routine');
+  const excess = pending.length - pendingMax;
+  const dropped = new Set(excess > 0 ? pending.toSorted((a, b) => isRoutine(b) - isRoutine(a)).slice(0, excess) : []);
+  outbox.omittedCount += dropped.size;
+  outbox.pending = pending.filter((one) => !dropped.has(one));
 }
 
 function remove(outbox: Outbox, events: readonly string[]): void {

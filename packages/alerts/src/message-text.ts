@@ -18,6 +18,8 @@ import {
 import type { AlertsOptions } from './context.ts';
 import { describeEvent, plainIds, reachabilityChange, replicaChange } from './describe-event.ts';
 import type { NotifiableEvent } from './notifiable-event.ts';
+import { overtakenEvents, type Problems } from './overtaken-events.ts';
+import { urgencyOf } from './urgency.ts';
 
 /** A notification. JSON webhooks receive this object unchanged, so fields may be added but never removed. */
 export interface AlertMessage {
@@ -36,7 +38,7 @@ export interface AlertMessage {
 
 type Level = 'error' | 'warning' | 'info';
 
-interface AlertMessageEvent {
+interface AlertMessageEvent extends Problems {
   /** Stable across senders and redeliveries, so that receivers can deduplicate. */
   readonly id: string;
   /** Milliseconds since the Unix epoch. */
@@ -48,10 +50,6 @@ interface AlertMessageEvent {
   readonly text: string;
   /** Suggested action, if there is one. */
   readonly advice?: string;
-  /** The key of a lasting problem that this event reports, such as `node/n1` or `outage/web`. */
-  readonly problem?: string;
-  /** The keys of the problems that are over, if they existed. */
-  readonly resolves?: readonly string[];
 }
 
 export interface MessageContext {
@@ -75,14 +73,24 @@ const eventsMax = 200;
 const urgency: Readonly<Record<Level, number>> = { error: 0, warning: 1, info: 2 };
 
 export function composeMessage(events: readonly NotifiableEvent[], context: MessageContext): AlertMessage {
-  const { cluster, node, hasQuorum, omittedCount, names = plainIds } = context;
-  const described = events.map((event) => describe(event, context));
-  const lines = [...(hasQuorum ? [] : [noQuorum(node)]), ...inLines(events, described, names)];
+  const { cluster, node, hasQuorum, omittedCount } = context;
+  const overtaken = overtakenEvents(events, problemsOf);
+  // A receiver must not page for a problem that is already over.
+  const described = events.map((event) => ({
+    ...describe(event, context),
+    ...(overtaken.has(event) && { level: 'info' as const }),
+  }));
+  const remaining = events.filter((event) => !overtaken.has(event));
+  const lines = [
+    ...(hasQuorum ? [] : [noQuorum(node)]),
+    ...inLines(remaining.length > 0 ? remaining : events, context),
+  ];
   const worst = lines.toSorted((a, b) => urgency[a.level] - urgency[b.level]);
   const shown = new Set(worst.slice(0, linesMax));
   const hidden = lines.length - shown.size;
   const [first] = worst;
   const more = lines.length > 1 ? ` (and ${lines.length - 1} more)` : '';
+  const isSummary = lines.length > 1 && described.every(({ level }) => level === 'info') && !events.some(isUrgent);
   const left = [
     ...(hidden === 0 ? [] : [`… and ${hidden} more lines: systole history events 1h`]),
     ...(omittedCount === 0 ? [] : [`${omittedCount} earlier events were dropped: the queue was full`]),
@@ -91,12 +99,14 @@ export function composeMessage(events: readonly NotifiableEvent[], context: Mess
     format: 'systole-alert/1',
     cluster,
     node,
-    subject: `${cluster}: ${first?.text ?? ''}${more}`,
+    subject: `${cluster}: ${isSummary ? `summary of ${events.length} events` : `${first?.text ?? ''}${more}`}`,
     text: [...lines.filter((line) => shown.has(line)).map(withAdvice), ...left].join('\n'),
     events: described.slice(-eventsMax),
     omitted: omittedCount + Math.max(0, described.length - eventsMax),
   };
 }
+
+const isUrgent = (event: NotifiableEvent): boolean => urgencyOf(event) === 'urgent';
 
 type Line = Pick<AlertMessageEvent, 'level' | 'text' | 'advice'>;
 
@@ -132,17 +142,13 @@ function successOf(
 }
 
 /** Builds the lines in chronological order. A group of successful operations takes the position of its first member. */
-function inLines(
-  events: readonly NotifiableEvent[],
-  described: readonly AlertMessageEvent[],
-  names: ResourceNames,
-): readonly Line[] {
+function inLines(events: readonly NotifiableEvent[], context: MessageContext): readonly Line[] {
+  const { names = plainIds } = context;
   const lines: (Line | { readonly title: string; readonly ids: Set<string> })[] = [];
   const groups = new Map<string, Set<string>>();
-  for (const [index, event] of events.entries()) {
-    const line = described[index];
-    if (line === undefined) continue;
+  for (const event of events) {
     if (event.kind !== 'resource' || !event.hasSucceeded) {
+      const line = describe(event, context);
       // A monitor that fails repeatedly is listed once.
       if (!lines.some((earlier) => 'text' in earlier && earlier.text === line.text)) lines.push(line);
       continue;
@@ -171,7 +177,7 @@ function describe(event: NotifiableEvent, context: MessageContext): AlertMessage
   return { id, at, kind, node, ...resource, text: printable(text), ...more, ...problemsOf(event) };
 }
 
-function problemsOf(event: NotifiableEvent): Pick<AlertMessageEvent, 'problem' | 'resolves'> {
+function problemsOf(event: NotifiableEvent): Problems {
   const [lost, unfenced] = [`node/${event.node}`, `fencing/${event.node}`];
   const lasting = (key: string, isOver: boolean) => (isOver ? { resolves: [key] } : { problem: key });
   const replica = replicaChange(event);

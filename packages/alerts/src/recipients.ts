@@ -27,6 +27,8 @@ export interface Recipient {
   readonly timestampFormat: string;
   /** Built-in senders combine the events of this period into one message. */
   readonly digestMs: number;
+  /** How long the cluster must be quiet before events that affect no service are sent. With 0, they do not wait. */
+  readonly summaryMs: number;
   readonly parameters: Readonly<Record<string, string>>;
 }
 
@@ -96,6 +98,7 @@ function readRecipients(alert: Alert, context: RuleContext): readonly Recipient[
         to,
         timeoutMs: optionValue(alertMeta.timeout, meta.get('timeout')) || optionValue(alertMeta.timeout, undefined),
         digestMs: optionValue(alertMeta.digest, meta.get('digest')),
+        summaryMs: optionValue(alertMeta.summary, meta.get('summary')),
         timestampFormat: optionValue(alertMeta['timestamp-format'], meta.get('timestamp-format')),
         parameters: Object.fromEntries([...valuesOf(alert.parameters, context), ...valuesOf(parameters, context)]),
       },

@@ -41,7 +41,8 @@ test('a broken replica is a lasting problem, which ends when it is in sync', () 
     (value) => ({ kind: 'attribute', id: value, at: epoch(0), node: 'n2', name: '#replication-db', value }) as const,
   );
   const context = { cluster: 'shop', node: 'n1', hasQuorum: true, omittedCount: 0, cib: emptyCib };
-  expect(composeMessage(events, context).events).toMatchObject([
+  expect(composeMessage(events, context).events.map(({ level }) => level)).toEqual(['info', 'info']);
+  expect(events.flatMap((event) => composeMessage([event], context).events)).toMatchObject([
     { level: 'warning', resource: 'db', text: 'the replica of db on n2 is broken: no route', problem: 'replica/db/n2' },
     { level: 'info', text: 'the replica of db on n2 is in sync again', resolves: ['replica/db/n2'] },
   ]);

@@ -2,9 +2,10 @@
  * Which member sends a built-in notification, when, and with what content. All members see the same events in the same
  * order.
  */
-import { type Alert, emptyCib, type OperationRecord } from '@systole/cib';
-import type { AlertEvent } from '@systole/crm';
+import { type Alert, type Cib, emptyCib, type OperationRecord } from '@systole/cib';
+import { type AlertEvent, resilienceAttribute } from '@systole/crm';
 import { epoch, instant } from '@systole/kernel';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Alerts, type AlertsInput } from '../src/alerts.ts';
 import type { AlertsEffect } from '../src/context.ts';
@@ -20,6 +21,9 @@ const chat: Alert = {
   recipients: [{ id: 'r', value: 'https://chat.example.com/hook/secret', meta: [], parameters: [] }],
 };
 
+/** Every event is then due after five seconds, which keeps the tests of delivery short. */
+const withoutSummaries: Alert = { ...chat, meta: [{ pairs: [{ name: 'summary', value: '0' }] }] };
+
 interface Member {
   readonly name: string;
   readonly incarnation: number;
@@ -34,11 +38,12 @@ interface Sent {
   readonly message: AlertMessage;
 }
 
+type DistributiveOmit<Union, Key extends string> = Union extends unknown ? Omit<Union, Key> : never;
+
 class Members {
   now = 0;
   hasQuorum = true;
-  isShared = true;
-  cib = { ...emptyCib, configuration: { ...emptyCib.configuration, alerts: [chat] } };
+  cib: Cib = { ...emptyCib, configuration: { ...emptyCib.configuration, alerts: [withoutSummaries] } };
   readonly sent: Sent[] = [];
   readonly reports: string[] = [];
   readonly leaving = new Set<string>();
@@ -95,6 +100,24 @@ class Members {
       hasSucceeded,
     };
     for (const member of this.#here) this.#give(member, { type: 'happened', event, at: epoch(start + this.now) });
+  }
+
+  happened(event: DistributiveOmit<AlertEvent, 'id'>): void {
+    const id = `${this.#view}.${++this.#count}.0`;
+    const at = epoch(start + this.now);
+    for (const member of this.#here) this.#give(member, { type: 'happened', event: { ...event, id }, at });
+  }
+
+  withDefaults(): this {
+    this.cib = { ...this.cib, configuration: { ...this.cib.configuration, alerts: [chat] } };
+    return this;
+  }
+
+  set hasProcedure(isRunning: boolean) {
+    const { procedure: _, ...status } = this.cib.status;
+    const names = { runId: 'r', kind: 'reboot', node: 'n1', holder: 'n1', user: 'root', command: 'node reboot' };
+    const procedure = { ...names, startedAt: start, step: 'rebooting' };
+    this.cib = { ...this.cib, status: isRunning ? { ...status, procedure } : status };
   }
 
   wait(ms: number): void {
@@ -324,12 +347,151 @@ describe('a receiver that does not respond', () => {
   });
 });
 
-test('members of an earlier release do not resend old notifications', () => {
-  const members = new Members('n1', 'n2');
-  members.isShared = false;
-  members.ended('web', 'n1');
-  members.wait(5000);
-  members.crash('n1');
-  members.wait(5000);
-  expect(members.texts).toEqual(['n1: started on n1: web', 'n2: n1 is lost']);
+describe('by default', () => {
+  const failedMonitor = { operation: 'monitor', intervalMs: 10_000, exitCode: 7 };
+  const weakPoint = (value: string | null) =>
+    ({ kind: 'attribute', node: 'n2', name: resilienceAttribute, value }) as const;
+
+  /** Drains a node, reboots it for three minutes, and lets it rejoin. */
+  function reboot(members: Members, node: string, others: readonly string[], moved: readonly string[]): void {
+    members.hasProcedure = true;
+    for (const resource of moved) {
+      members.ended(resource, node, { operation: 'stop' });
+      members.ended(resource, others[0] ?? '');
+    }
+    members.leaving.add(node);
+    members.wait(3000);
+    members.stop(node);
+    members.view(others, 'left');
+    members.leaving.delete(node);
+    members.happened(weakPoint('the cluster would not survive the loss of n2'));
+    members.wait(180_000);
+    members.view([...others, node]);
+    members.happened({ kind: 'node', node, state: 'member' });
+    members.wait(5000);
+    members.happened(weakPoint(null));
+    members.hasProcedure = false;
+    members.wait(2000);
+  }
+
+  test('a rolling reboot of all members is one summary, with the net change', () => {
+    const members = new Members('n1', 'n2', 'n3').withDefaults();
+    reboot(members, 'n1', ['n2', 'n3'], ['web']);
+    reboot(members, 'n2', ['n3', 'n1'], ['web']);
+    reboot(members, 'n3', ['n1', 'n2'], []);
+    expect(members.sent).toEqual([]);
+    members.wait(3_600_000);
+    expect(members.sent.map(({ message }) => [message.subject, ...message.text.split('\n')])).toEqual([
+      [
+        'web: summary of 16 events',
+        'stopped on n1: web',
+        'n1 has left',
+        'n1 is a member',
+        'started on n3: web',
+        'n2 has left',
+        'n2 is a member',
+        'n3 has left',
+        'n3 is a member',
+      ],
+    ]);
+    expect(new Set(members.sent[0]?.message.events.map(({ level }) => level))).toEqual(new Set(['info']));
+  });
+
+  test('a slow failover is one message for the fault, and one for the recovery', () => {
+    const members = new Members('n1', 'n2', 'n3').withDefaults();
+    members.crash('n1');
+    members.wait(15_000);
+    for (const resource of ['db', 'web']) {
+      members.ended(resource, 'n2');
+      members.wait(10_000);
+    }
+    members.wait(600_000);
+    expect(members.texts).toEqual(['n2: n1 is lost', 'n2: started on n2: db, web']);
+    expect(members.sent[0]?.at).toBe(5000);
+  });
+
+  test('a crash loop is one message for the first failure, and one for the outage', () => {
+    const members = new Members('n1').withDefaults();
+    for (let crash = 0; crash < 6; crash++) {
+      members.ended('web', 'n1', failedMonitor);
+      members.ended('web', 'n1', { operation: 'stop' });
+      members.ended('web', 'n1');
+      members.wait(10_000);
+    }
+    members.happened({ kind: 'outage', node: 'n1', resource: 'web', isOver: false });
+    members.wait(600_000);
+    expect(members.sent.map(({ at }) => at)).toEqual([5000, 65_000]);
+    members.wait(1_800_000);
+    members.ended('web', 'n1', failedMonitor);
+    members.wait(5000);
+    expect(members.sent).toHaveLength(3);
+  });
+
+  test('a procedure delays no failure, not even a repeated one of a stop', () => {
+    const members = new Members('n1').withDefaults();
+    members.hasProcedure = true;
+    for (const record of [failedMonitor, { operation: 'stop', exitCode: 1 }]) {
+      members.ended('db', 'n1', record);
+      members.wait(20_000);
+    }
+    expect(members.sent.map(({ at }) => at)).toEqual([5000, 25_000]);
+  });
+
+  test('routine events do not hide a weak point, and an endless procedure hides nothing for long', () => {
+    const members = new Members('n1').withDefaults();
+    members.happened(weakPoint('no fencing'));
+    for (let count = 0; count < 4; count++) {
+      members.ended(`r${count}`, 'n1');
+      members.wait(10_000);
+    }
+    expect(members.sent.map(({ at, message }) => [at, message.subject])).toEqual([
+      [30_000, 'web: no fencing (and 1 more)'],
+    ]);
+    members.hasProcedure = true;
+    members.wait(3_600_000);
+    expect(members.sent.map(({ at }) => at)).toEqual([30_000, 30_000 + 1_800_000]);
+  });
+
+  test('a full queue drops routine events first', () => {
+    const members = new Members('n1').withDefaults();
+    members.ended('db', 'n1', failedMonitor);
+    for (let index = 0; index < 600; index++) members.ended(`r${index}`, 'n1');
+    members.wait(5000);
+    expect(members.sent[0]?.message.subject).toContain('monitor of db on n1 failed');
+  });
+
+  test('every event is sent once, and a first failure promptly, whichever members restart', () => {
+    const names = ['n1', 'n2', 'n3'];
+    const step = fc.record({
+      action: fc.constantFrom('succeed', 'fail', 'restart', 'begin', 'end'),
+      node: fc.constantFrom(...names),
+      waitMs: fc.constantFrom(0, 1000, 20_000, 100_000),
+    });
+    const holds = fc.property(fc.array(step, { maxLength: 25 }), (steps) => {
+      const members = new Members(...names).withDefaults();
+      const occurred = new Map<string, { at: number; isFailure: boolean }>();
+      for (const [index, { action, node, waitMs }] of steps.entries()) {
+        if (action === 'begin' || action === 'end') members.hasProcedure = action === 'begin';
+        else if (action === 'restart') {
+          const others = names.filter((name) => name !== node);
+          members.stop(node);
+          members.view(others, 'left');
+          members.view([...others, node]);
+          members.wait(1000);
+        } else {
+          members.ended(`r${index}`, node, action === 'fail' ? failedMonitor : {});
+          occurred.set(`r${index}`, { at: members.now, isFailure: action === 'fail' });
+        }
+        members.wait(waitMs);
+      }
+      members.wait(1_900_000);
+      const sent = members.sent.flatMap(({ at, message }) => message.events.map((event) => ({ ...event, at })));
+      expect(new Set(sent.map(({ id }) => id)).size).toBe(sent.length);
+      for (const [resource, { at, isFailure }] of occurred)
+        expect((sent.find((one) => one.resource === resource)?.at ?? Infinity) - at).toBeLessThan(
+          isFailure ? 40_000 : 1_840_000,
+        );
+    });
+    fc.assert(holds, { seed: 1, numRuns: 200 });
+  });
 });

@@ -26,6 +26,7 @@ import {
 } from '@systole/kernel';
 import type { CrmEffect, CrmInput, CrmOptions, LastCommit, ViewMember } from './contract/contract.ts';
 import type { CrmContext, QuorumState } from './contract/crm-context.ts';
+import { passesOnAlerts } from './contract/feature-set.ts';
 import type { ControllerMessage, Join, WaitingActions } from './contract/messages.ts';
 import type { Rank } from './contract/rank.ts';
 import { memberDeparted, report } from './contract/reports.ts';
@@ -383,7 +384,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
         }
         break;
       case 'alerted':
-        this.#post(input);
+        if (input.held === undefined || this.supports(passesOnAlerts)) this.#post(input);
         break;
       case 'remoteTold':
         this.#post({ ...input, type: 'relayed' });

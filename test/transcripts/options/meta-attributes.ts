@@ -349,6 +349,10 @@ export const alertEffects: Effects = {
     const since = made.now;
     return secondsUntil(made.powerOff('n3').run(4000).callsOf('alert'), since) !== undefined;
   }),
+  summary: effect('0', false, true, (setting) => {
+    const made = cluster(`alert chat systole:webhook ${meta(setting)} to http://192.0.2.1/\n${web()}`);
+    return made.run(10_000).callsOf('alert').length > 0;
+  }),
   'timestamp-format': effect('%Y', '08:0', '2027', (setting) =>
     alerted(setting).callsOf('alert')[0]?.values['CRM_alert_timestamp']?.slice(0, 4),
   ),

@@ -259,6 +259,11 @@ export const alertMeta = {
   enabled: { type: boolean, default: 'true', ifInvalid: 'false', help: 'If false, nothing is sent' },
   timeout: { type: duration, default: '30s', help: 'Timeout of one delivery' },
   digest: { type: duration, default: '5s', help: 'How long built-in alerts collect events into one message' },
+  summary: {
+    type: duration,
+    default: '30s',
+    help: 'How long the cluster must be quiet before built-in alerts send the events that affect no service; 0 sends them like all others',
+  },
   'timestamp-format': { type: text, default: '%H:%M:%S.%6N', help: 'Format of CRM_alert_timestamp, as for date(1)' },
 } as const satisfies OptionTable;
 

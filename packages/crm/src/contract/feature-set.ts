@@ -21,3 +21,6 @@ export const storesConcurrentProcedures = 16;
 
 /** A stop that a working program refuses is not a fatal failure. */
 export const survivesRefusedStops = 16;
+
+/** A member that joins takes over the events that wait for an alert's summary. */
+export const passesOnAlerts = 16;

@@ -234,6 +234,8 @@ export interface Alerted {
   readonly type: 'alerted';
   readonly recipient: string;
   readonly events: readonly string[];
+  /** Events that wait for a summary, for members that have just joined. Only the alert subsystem reads them. */
+  readonly held?: readonly object[];
 }
 
 /** A message from, or about, a remote node. It is valid only if sent by the node's holder under the current term. */
@@ -457,7 +459,7 @@ const shapes: Readonly<Record<ControllerMessage['type'], ReturnType<typeof Type.
     at: Type.Number(),
   }),
   gaveWay: Type.Object({ configuration: Type.Object({}), what: text, at: Type.Number() }),
-  alerted: Type.Object({ recipient: text, events: names }),
+  alerted: Type.Object({ recipient: text, events: names, held: Type.Optional(Type.Array(Type.Object({}))) }),
   relayed: Type.Object({
     node: text,
     term: text,

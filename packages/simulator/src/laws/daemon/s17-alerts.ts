@@ -54,6 +54,10 @@ export function alertsSentOnce(): Law {
    * the same number.
    */
   const hashes = new Map<string, number>();
+  /** The same by event, for a sender that joined after it. */
+  const eventHashes = new Map<string, number | undefined>();
+  const hashOf = (daemon: number, id: string): number | undefined =>
+    hashes.get(`${daemon}/${Number.parseInt(id, 10)}`) ?? eventHashes.get(id);
   return {
     id: 'S17',
     statement: 'each event is alerted once, unless the sender was lost before it could inform the others',
@@ -66,9 +70,11 @@ export function alertsSentOnce(): Law {
         const { number, hash } = event.seen.effect.view.tag;
         hashes.set(`${event.daemon}/${number}`, hash);
       }
+      if (event.type === 'seen' && event.seen.part === 'crm' && event.seen.effect.type === 'alert')
+        eventHashes.set(event.seen.effect.event.id, hashOf(event.daemon, event.seen.effect.event.id));
       if (event.type !== 'alertSent') return undefined;
       for (const id of event.events) {
-        const key = `${id}/${hashes.get(`${event.daemon}/${Number.parseInt(id, 10)}`)}`;
+        const key = `${id}/${hashOf(event.daemon, id)}`;
         const first = sent.get(key);
         if (first === undefined) {
           sent.set(key, { machine: event.machine, daemon: event.daemon, at: now });

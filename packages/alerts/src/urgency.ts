@@ -1,0 +1,80 @@
+/** Decides when an event is worth a message of its own, and how long the others wait for a summary. */
+import { diskHealthAttribute, leadsToFencing, procedureAttribute, resilienceAttribute } from '@systole/crm';
+import { elapsed, type Instant, later } from '@systole/kernel';
+import { replicaChange } from './describe-event.ts';
+import type { NotifiableEvent } from './notifiable-event.ts';
+import type { Recipient } from './recipients.ts';
+
+/**
+ * - `urgent`: a service is affected or has recovered, or the recipient has selected this attribute.
+ * - `weakness`: no service is affected, but the next fault may not be survived. Planned work causes these too.
+ * - `routine`: everything else.
+ */
+export type Urgency = 'urgent' | 'weakness' | 'routine';
+
+export function urgencyOf(event: NotifiableEvent): Urgency {
+  switch (event.kind) {
+    case 'node':
+      return event.state === 'lost' ? 'urgent' : 'routine';
+    case 'fencing':
+      // The loss of the node is the urgent event.
+      return event.fencing.state === 'ok' ? 'routine' : 'urgent';
+    case 'resource':
+      return event.hasSucceeded ? 'routine' : 'urgent';
+    case 'outage':
+      return 'urgent';
+    case 'attribute': {
+      const replica = replicaChange(event);
+      if (replica !== undefined) return replica.isOver ? 'routine' : 'weakness';
+      if (event.name === procedureAttribute) return event.value === null ? 'routine' : 'urgent';
+      if (event.name !== diskHealthAttribute && event.name !== resilienceAttribute) return 'urgent';
+      return event.value === null ? 'routine' : 'weakness';
+    }
+  }
+}
+
+/** No event waits longer than this, and a resource's failure is urgent again after it. */
+const holdMaxMs = 30 * 60_000;
+
+/** Only the first of a resource's failures is urgent. If the service then stays down, its outage is. */
+export class RepeatedFailures {
+  readonly #reportedAt = new Map<string, Instant>();
+
+  isRepeat(event: NotifiableEvent, now: Instant): boolean {
+    if (event.kind !== 'resource' || event.hasSucceeded || leadsToFencing(event.record)) return false;
+    for (const [resource, at] of this.#reportedAt) if (elapsed(at, now) >= holdMaxMs) this.#reportedAt.delete(resource);
+    if (this.#reportedAt.has(event.resource)) return true;
+    this.#reportedAt.set(event.resource, now);
+    return false;
+  }
+}
+
+export interface Waiting {
+  readonly urgency: Urgency;
+  readonly since: Instant;
+}
+
+const earliest = (times: readonly Instant[]): Instant => times.reduce((first, at) => (at < first ? at : first));
+const latest = (times: readonly Instant[]): Instant => times.reduce((last, at) => (at > last ? at : last));
+
+/**
+ * When the next message is due. It takes all waiting events with it.
+ *
+ * @param waiting At least one event.
+ * @param procedureAt When a procedure was last seen in progress.
+ */
+export function messageDueAt(
+  waiting: readonly Waiting[],
+  { digestMs, summaryMs }: Pick<Recipient, 'digestMs' | 'summaryMs'>,
+  procedureAt: Instant | undefined,
+): Instant {
+  const lastEventAt = latest(waiting.map(({ since }) => since));
+  const dueAt = ({ urgency, since }: Waiting): Instant => {
+    const digestAt = later(since, digestMs);
+    if (urgency === 'urgent' || summaryMs === 0) return digestAt;
+    // A stream of routine events must not hide a weakness.
+    const busyAt = latest([urgency === 'weakness' ? since : lastEventAt, procedureAt ?? since]);
+    return latest([digestAt, earliest([later(busyAt, summaryMs), later(since, holdMaxMs)])]);
+  };
+  return earliest(waiting.map(dueAt));
+}
