@@ -23,6 +23,7 @@ import { readArbiterFile } from './configuration/arbiter-file.ts';
 import { keyLines, readKeys } from './configuration/key-file.ts';
 import { createLogger } from '@systole/linux/system/log';
 import { strongRandom } from '@systole/linux/system/random';
+import { onStopRequest } from '@systole/linux/system/stop-request';
 import { notifySupervisor } from '@systole/linux/system/supervisor';
 
 async function main(): Promise<number> {
@@ -100,7 +101,7 @@ async function main(): Promise<number> {
   log.info({ event: 'arbiter.ready', port, clusters: clusters.map(({ name }) => name) }, 'the arbiter is up');
   await notifySupervisor('--ready');
 
-  await Promise.race([once(process, 'SIGTERM'), once(process, 'SIGINT')]);
+  await new Promise(onStopRequest);
   socket.close();
   await Promise.all([...services, ...(voter === undefined ? [] : [voter])].map((service) => service.close()));
   const refused = services.map(

@@ -13,6 +13,7 @@ import { memberNames, nodeAddresses } from '@systole/status/membership';
 import { networkProblemsOf } from '@systole/status/network-problems';
 import { SharedStatus } from '@systole/status/shared-status';
 import { rebootDismissals } from '@systole/status/unclean-reboots';
+import { onStopRequest } from '@systole/linux/system/stop-request';
 import type { DaemonConfiguration } from '../configuration/configuration.ts';
 import { readKeys } from '../configuration/key-file.ts';
 import { AddressTracker } from '../host/addresses/address-tracker.ts';
@@ -185,9 +186,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   const server = await serve(createApp(backend), { path: configuration.socket, ...defined({ group: socketGroup }) });
   log.info({ event: 'daemon.scheduling' }, `messaging thread scheduling: ${messaging.scheduling}`);
 
-  for (const signal of ['SIGTERM', 'SIGINT'] as const) {
-    process.on(signal, () => shutDown(signal));
-  }
+  onStopRequest(shutDown);
   const localData = await LocalDataMarks.open(configuration.state, {
     node,
     setAttributes: (values, isPrivate) =>

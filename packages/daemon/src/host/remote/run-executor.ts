@@ -1,7 +1,5 @@
 /** Assembles the executor of a remote node or bundle replica from its saved state, and runs it. */
-import { once } from 'node:events';
 import type { Server } from 'node:net';
-import process from 'node:process';
 import type { AgentPlaces } from '@systole/ra';
 import { RemoteNode } from '@systole/remote/remote-node';
 import { kernelEvents } from '@systole/linux/native/kernel-events';
@@ -14,6 +12,7 @@ import { hasRebooted, rememberBoot } from '@systole/linux/system/boot';
 import { systemClock } from '@systole/linux/system/clock';
 import type { Logger } from '@systole/linux/system/log';
 import { resetMachine } from '@systole/linux/system/machine-reset';
+import { onStopRequest } from '@systole/linux/system/stop-request';
 import { serveAgents } from './agent-socket.ts';
 import { Executor } from './executor.ts';
 import type { RemoteSettings } from './remote-file.ts';
@@ -79,7 +78,7 @@ export async function runExecutor({ settings, places, log, listen }: ExecutorSet
     return typeof answer === 'string' ? answer : undefined;
   });
   const server = await listen(executor);
-  await Promise.race([once(process, 'SIGTERM'), once(process, 'SIGINT'), failed]);
+  await Promise.race([new Promise(onStopRequest), failed]);
   server.close();
   agents.close();
   executor.close();
