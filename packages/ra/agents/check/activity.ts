@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { clockTickMs, ignoringCodes, parseProcessStat } from '@systole/kernel';
-import { readIfPresent } from '../../drivers/systemd/files.ts';
+import { readIfPresent } from '@systole/linux/system/optional-file';
 import type { ServiceProcesses } from '../../src/health-check.ts';
 
 interface Counters {

@@ -1,7 +1,7 @@
 /** Observes whether writes to a DRBD device on this node are paused, as they are for a few seconds after its replication link breaks. */
 import { globSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { readIfPresent } from '../../drivers/systemd/files.ts';
+import { readIfPresent } from '@systole/linux/system/optional-file';
 
 export interface WriteSample {
   /** The contents of `/proc/drbd`. Only DRBD 8.4 lists its devices there. */

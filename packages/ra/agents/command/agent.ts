@@ -7,12 +7,13 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { exitCode } from '@systole/kernel';
-import { readIfPresent } from '../../drivers/systemd/files.ts';
-import { describeProcesses } from '../../drivers/systemd/processes.ts';
+import { describeProcesses } from '@systole/linux/processes/living-processes';
+import { readIfPresent } from '@systole/linux/system/optional-file';
+import { instanceOf, isTrue, stateDirectoryOf } from '../../src/ocf-values.ts';
 import type { AgentAnswer, AgentCall, ResidentAgent } from '../../src/resident.ts';
 
 const stateOf = ({ environment }: AgentCall): string =>
-  `${environment['HA_RSCTMP'] || '/run/resource-agents'}/command-${environment['OCF_RESOURCE_INSTANCE'] || 'default'}`;
+  `${stateDirectoryOf(environment)}/command-${instanceOf(environment)}`;
 
 /** A pid file holds the process ID and the start time. */
 function isAlive(pidFile: string): boolean {
@@ -22,7 +23,7 @@ function isAlive(pidFile: string): boolean {
 
 function isRunning(call: AgentCall): boolean {
   const state = stateOf(call);
-  if (/^(?:1|on|[Tt]rue|TRUE|[Yy]es|YES)$/u.test(call.parameters['forking'] ?? '')) return isAlive(`${state}/daemon`);
+  if (isTrue(call.parameters['forking'])) return isAlive(`${state}/daemon`);
   return isAlive(`${state}/pid`) && !existsSync(`${state}/status`);
 }
 

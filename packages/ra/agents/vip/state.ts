@@ -2,11 +2,12 @@
 import { mkdirSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { textOrEmpty } from '@systole/linux/system/optional-file';
+import { instanceOf, stateDirectoryOf } from '../../src/ocf-values.ts';
 import type { AgentCall } from '../../src/resident.ts';
 
 export function stateFiles(environment: AgentCall['environment']) {
-  const directory = environment['HA_RSCTMP'] || '/run/resource-agents';
-  const instance = environment['OCF_RESOURCE_INSTANCE'] || 'default';
+  const directory = stateDirectoryOf(environment);
+  const instance = instanceOf(environment);
   const announcements = environment['SYSTOLE_ANNOUNCEMENTS'] || `${directory}/announcements`;
   const own = `${directory}/vip-${instance}`;
   return {

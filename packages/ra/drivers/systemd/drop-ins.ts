@@ -8,9 +8,10 @@
 import { rmdirSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { ignoringCodes } from '@systole/kernel';
+import { readIfPresent } from '@systole/linux/system/optional-file';
 import { pathOf, type UnitFile } from '../../src/unit-files.ts';
 import { has, isStartedByCluster } from './markers.ts';
-import { readIfPresent, writeWhole } from './files.ts';
+import { writeWhole } from './write-whole.ts';
 import { jobProblem, type Operation } from './operation.ts';
 import { ownSettings } from './own-settings.ts';
 import { daemonSlice, expiryStatuses, needsMoreTime, restartSetting } from './rules.ts';

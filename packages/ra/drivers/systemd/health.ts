@@ -1,10 +1,11 @@
 /** Judges whether a unit and its parts are running. */
 import { rmSync } from 'node:fs';
 import { uptime } from 'node:os';
+import { readIfPresent } from '@systole/linux/system/optional-file';
 import { isStartedByCluster } from './markers.ts';
 import { isBetweenRuns } from './drop-ins.ts';
 import { showJournal } from './failure-causes.ts';
-import { readIfPresent, writeWhole } from './files.ts';
+import { writeWhole } from './write-whole.ts';
 import type { Operation } from './operation.ts';
 import { ownSettings } from './own-settings.ts';
 import { hasFinished, isTightLoop, loopRestarts } from './rules.ts';

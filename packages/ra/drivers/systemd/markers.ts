@@ -1,7 +1,8 @@
 /** Records and reads what the cluster has done with the units of this machine. */
 import { existsSync } from 'node:fs';
+import { readIfPresent, subdirectories } from '@systole/linux/system/optional-file';
 import { isStartedAccordingTo, pathOf, runtimeUnits, type UnitFile } from '../../src/unit-files.ts';
-import { readIfPresent, subdirectories, writeWhole } from './files.ts';
+import { writeWhole } from './write-whole.ts';
 
 export const has = (unit: string, file: UnitFile): boolean => existsSync(pathOf(unit, file));
 

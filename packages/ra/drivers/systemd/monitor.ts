@@ -1,12 +1,12 @@
 /** Monitors and probes a unit. A dead part fails a launcher, and only degrades a unit that has a process of its own. */
 import { exitCode } from '@systole/kernel';
+import { describeProcesses } from '@systole/linux/processes/living-processes';
 import { isStartedByCluster, recordParts } from './markers.ts';
 import { completeDropIns, isBetweenRuns, markActive } from './drop-ins.ts';
 import { explainExternalStart, externalStart } from './external-start.ts';
 import { explainExit } from './failure-causes.ts';
 import { checkParts, hasCrashed, isLooping, settle } from './health.ts';
 import { NoResponse, type Operation } from './operation.ts';
-import { describeProcesses } from './processes.ts';
 import { findParts, findTriggered, ownedUnits } from './relations.ts';
 import { isDown, isLauncher, isService, isUp, namesOf, onlyLaunches, type Unit } from './unit.ts';
 import { hasStartRecord, hasWorkers, recordFoundStart } from './workers.ts';

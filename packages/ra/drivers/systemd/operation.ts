@@ -5,6 +5,7 @@
  * of systemd or libc6. A call is therefore repeated until the operation has nearly timed out. Nothing assumes that a unit has stopped.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { stateDirectoryOf } from '../../src/ocf-values.ts';
 import type { AgentCall } from '../../src/resident.ts';
 import { type CallLimits, type Connection, isRefusal } from './bus.ts';
 import { generalTimeoutMs, type Job } from './rules.ts';
@@ -48,7 +49,7 @@ export class Operation {
     this.timeoutMs = Number(environment['SYSTOLE_TIMEOUT_MS'] ?? generalTimeoutMs);
     this.isRecurring = Number(environment['SYSTOLE_INTERVAL_MS'] ?? 0) !== 0;
     this.stray = environment['SYSTOLE_STRAY'];
-    this.stateDirectory = environment['HA_RSCTMP'] ?? '/run/resource-agents';
+    this.stateDirectory = stateDirectoryOf(environment);
     const reserveMs = Math.min(reserveMaxMs, this.timeoutMs / 10);
     this.deadlineMs = this.beganMs + Math.min(this.timeoutMs, call.remainingMs()) - reserveMs;
     this.#lastCallMs = this.deadlineMs + reserveMs / 2;

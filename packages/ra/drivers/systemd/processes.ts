@@ -1,7 +1,7 @@
 /** Finds, describes and signals the processes of units. It starts no process, and does not need systemd. */
-import { clockTickMs, ignoringCodes, parseProcessStat } from '@systole/kernel';
-import { readIfPresent, subdirectories } from './files.ts';
-import type { UnitProcess } from './rules.ts';
+import { clockTickMs, ignoringCodes } from '@systole/kernel';
+import { describeProcesses } from '@systole/linux/processes/living-processes';
+import { readIfPresent, subdirectories } from '@systole/linux/system/optional-file';
 import type { Unit } from './unit.ts';
 
 const cgroupRoots = ['/sys/fs/cgroup', '/sys/fs/cgroup/systemd'];
@@ -23,16 +23,6 @@ export const processesOf = ({ cgroup }: Unit): readonly number[] =>
 export function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
   for (const pid of pids) if (pid !== 0) ignoringCodes(['ESRCH'], () => process.kill(pid, signal));
 }
-
-/** Leaves out the processes that have exited. */
-export const describeProcesses = (pids: readonly number[]): readonly UnitProcess[] =>
-  pids.flatMap((pid) => {
-    const text = readIfPresent(`/proc/${pid}/stat`);
-    if (!text) return [];
-    const { state, threads, session, startTicks } = parseProcessStat(text);
-    // A process whose first thread has exited is shown as a zombie.
-    return state !== 'Z' || threads > 1 ? [{ pid, session, startTicks: Number(startTicks) }] : [];
-  });
 
 /** Converts a time of `performance.now()` to the clock of `startTicks`. In a container, /proc/uptime may have another origin. */
 export const ticksAt = (timeMs: number): number =>

@@ -4,9 +4,10 @@
  */
 import { appendFileSync, existsSync, mkdirSync, rmSync } from 'node:fs';
 import { clockTickMs } from '@systole/kernel';
-import { readIfPresent } from './files.ts';
+import { describeProcesses } from '@systole/linux/processes/living-processes';
+import { readIfPresent } from '@systole/linux/system/optional-file';
 import type { Operation } from './operation.ts';
-import { describeProcesses, processesOf, signalAll, ticksAt } from './processes.ts';
+import { processesOf, signalAll, ticksAt } from './processes.ts';
 import { selectWorkers, type StartRecord, stopScope, type UnitProcess } from './rules.ts';
 import { isDown, leavesProcesses, type Unit } from './unit.ts';
 
