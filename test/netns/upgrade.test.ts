@@ -142,7 +142,8 @@ describe('a rolling upgrade', skipIf(reason), () => {
     // The newer shell first operates older daemons.
     await lab.systole('n1', '--wait=60', 'configure', 'primitive', 'spare', 'ocf:systole:dummy');
     const operate = async (target: string): Promise<void> => {
-      await lab.systole('n1', 'resource', 'restart', 'spare');
+      // A DC of the older release would not obey the request.
+      expect(await lab.trySystole('n1', ['resource', 'restart', 'spare'])).toMatchObject({ code: 1 });
       await lab.systole('n1', 'resource', 'move', 'spare', target);
       expect(await lab.systole('n1', 'configure', 'show')).not.toMatch(/cli-restart|temporary-move/u);
     };
@@ -156,6 +157,7 @@ describe('a rolling upgrade', skipIf(reason), () => {
     await restartWith('n2', before);
     await restartWith('n2', labPrograms());
     await restartWith('n3', labPrograms());
+    await lab.systole('n1', 'resource', 'restart', 'spare');
 
     expect(await cluster.runsOn('www')).toBe('n1');
     for (const node of nodes) {

@@ -3,7 +3,7 @@ import process from 'node:process';
 import { deployPlan, type Fault, run, shipped } from '@systole/simulator';
 import { expect, test } from 'vitest';
 
-const seeds = Array.from({ length: Number(process.env['DEPLOY_SEEDS'] ?? 3) }, (_, index) => index + 1);
+const seeds = Array.from({ length: Number(process.env['DEPLOY_SEEDS'] ?? 4) }, (_, index) => index + 1);
 
 test.for(seeds)('no deploy of seed %i interrupts the service', (seed) => {
   expect(run(deployPlan(seed), shipped).violation).toBeUndefined();

@@ -300,7 +300,9 @@ export class ScriptedCluster {
       );
       if (effect.type === 'readSockets')
         return { type: 'socketsRead', service, id, addresses, sockets: sockets(machine.name) };
-      const outcomes = effect.targets.map(({ node }) => (answersOn(sockets(node), '10.0.0.1') ? 'open' : 'refused'));
+      const outcomes = effect.targets.map(({ node, address = '10.0.0.1' }) =>
+        answersOn(sockets(node), address) ? 'open' : 'refused',
+      );
       return { type: 'serviceProbed', service, id, outcomes };
     });
   }

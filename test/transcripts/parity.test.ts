@@ -166,6 +166,8 @@ describe('the same state results from', () => {
       const cluster = await started(prepare);
       const before = stateOf(cluster);
       expect(await run(cluster), route).toEqual(refusal && expect.stringMatching(refusal));
+      // The console does not wait, and a clone restarts one node at a time.
+      if (shell === 'resource restart copies') cluster.nodes.run(15_000);
       expected ??= refusal === undefined ? stateOf(cluster) : before;
       expect(stateOf(cluster), route).toEqual(expected);
     }
@@ -200,15 +202,15 @@ test('a restart continues after its client has stopped waiting', async () => {
   const before = stateOf(cluster);
   cluster.nodes.agentMs = 15_000;
   expect(await cluster.tool('crm_resource --restart -r web --timeout 100ms')).toContain('x 124');
-  cluster.nodes.run(40_000);
+  cluster.nodes.run(60_000);
   expect(stateOf(cluster)).toEqual({ ...before, actions: ['start web on n1', 'stop web on n1'] });
 });
 
-test('a dry run of a restart gives the reason for the stop, and changes nothing', async () => {
+test('a dry run of a restart gives its reason, and changes nothing', async () => {
   const cluster = await started();
   const before = stateOf(cluster);
   expect(await cluster.shell('--dry-run resource restart web')).toBeUndefined();
-  expect(cluster.output.out).toContain('stop web on n1, because it is restarted');
+  expect(cluster.output.out).toContain('restart web on n1, because a restart was requested');
   expect(stateOf(cluster)).toEqual(before);
 });
 

@@ -1,5 +1,5 @@
 /** `service set` and `deploy` on whole nodes: the shell's plan, the procedure's steps and the policy engine together. */
-import { type Cib, type Configuration, diff, unreachableNodes, withProcedure, withQuorum } from '@systole/cib';
+import { type Cib, type Configuration, diff, reachabilityIn, withProcedure, withQuorum } from '@systole/cib';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { rolledBack } from '@systole/language/draft/agent-state';
 import { type DrivenClaim, newProcedure, progressOf } from '@systole/procedures/driven-record';
@@ -34,7 +34,7 @@ function clusterWith(...lines: readonly string[]): ScriptedCluster {
 }
 
 /** Returns the starts and stops, and why the procedure has failed. */
-function drive(cluster: ScriptedCluster, claim: DrivenClaim) {
+function drive(cluster: ScriptedCluster, claim: DrivenClaim, meanwhile?: () => void) {
   const present = () => ({ now: cluster.wall, timeZone: 'UTC' });
   const cib = withQuorum(cluster.cib, true);
   const earlier = cluster.calls.length;
@@ -48,7 +48,7 @@ function drive(cluster: ScriptedCluster, claim: DrivenClaim) {
     for (const target of wanted.type === 'cleanUp' ? wanted.targets : [])
       cluster.ask({ type: 'cleanUp', ...target, isWhole: false });
     return {
-      surveys: nodes.map((node) => ({ node, isBusy: false, listeners: cluster.sockets?.(node) ?? [] })),
+      surveys: nodes.map((node) => ({ node, isBusy: false, listeners: [] })),
       ...(wanted.type === 'cleanUp' && { isCleaned: true }),
     };
   };
@@ -68,6 +68,7 @@ function drive(cluster: ScriptedCluster, claim: DrivenClaim) {
     if (next !== undefined && 'request' in next) driver.report({ key: next.key, reply: fulfil(next.request) });
     if (next !== undefined && 'cib' in next) commit(cluster, seen, next.cib);
     interim.add(seen.configuration);
+    meanwhile?.();
   }
   expect(progress).toMatchObject({ hasEnded: true, warnings: [] });
   const calls = cluster.calls.slice(earlier).filter(({ action }) => ['start', 'stop', 'migrate_from'].includes(action));
@@ -100,17 +101,26 @@ function install(cluster: ScriptedCluster, address: string): void {
       .callsOf('start')
       .slice(earlier)
       .some((one) => one.node === node && one.subject.startsWith('web-server'));
-  cluster.sockets = (node) => (isRestarted(node) ? [{ protocol: 'tcp', address, port: 443 }] : (before?.(node) ?? []));
+  cluster.sockets = (node) =>
+    isRestarted(node)
+      ? [...(before?.(node) ?? []).filter(({ port }) => port !== 443), { protocol: 'tcp', address, port: 443 }]
+      : (before?.(node) ?? []);
 }
 
 /** Returns the nodes on which the server was stopped, in order. */
-function deploy(cluster: ScriptedCluster, address: string, options: { node?: string } = {}) {
+function deploy(
+  cluster: ScriptedCluster,
+  address: string,
+  options: { node?: string; minUptimeMs?: number } = {},
+  meanwhile?: () => void,
+) {
   const cib = withQuorum(cluster.cib, true);
   const plan = planRoll(cib, { now: cluster.wall, timeZone: 'UTC' }, { name: 'web', minUptimeMs: 1000, ...options });
   install(cluster, address);
-  const { cause, actions } = drive(cluster, deployClaim(plan, 'n1'));
+  const { cause, actions } = drive(cluster, deployClaim(plan, 'n1'), meanwhile);
   const stopped = actions.filter((one) => one.startsWith('stop web-server')).map((one) => one.slice(-2));
-  return { cause, stopped, banned: unreachableNodes(cluster.run(2000).cib.configuration, 'web') };
+  expect(cluster.run(2000).cib.configuration).toEqual(cib.configuration);
+  return { cause, stopped };
 }
 
 describe('a stateless service', () => {
@@ -155,10 +165,10 @@ describe('a stateless service', () => {
     const cluster = web();
     const { configuration } = cluster.cib;
     const cause = 'web is unreachable on n2: it listens on 127.0.0.1:443, but not on 10.0.0.100';
-    expect(deploy(cluster, '127.0.0.1')).toEqual({ cause, stopped: ['n2'], banned: [] });
-    expect(deploy(cluster, '127.0.0.1', { node: 'n2' })).toEqual({ cause, stopped: ['n2'], banned: [] });
-    expect(deploy(cluster, '127.0.0.1')).toEqual({ cause, stopped: ['n2'], banned: [] });
-    expect(deploy(cluster, '*')).toEqual({ stopped: ['n2', 'n3', 'n1'], banned: [] });
+    expect(deploy(cluster, '127.0.0.1')).toEqual({ cause, stopped: ['n2'] });
+    expect(deploy(cluster, '127.0.0.1', { node: 'n2' })).toEqual({ cause, stopped: ['n2'] });
+    expect(deploy(cluster, '127.0.0.1')).toEqual({ cause, stopped: ['n2'] });
+    expect(deploy(cluster, '*')).toEqual({ stopped: ['n2', 'n3', 'n1'] });
     expect(cluster.cib.configuration).toEqual(configuration);
   });
 
@@ -171,11 +181,52 @@ describe('a stateless service', () => {
     expect([cluster.where('web-server'), cluster.callsOf('migrate_from').length]).toEqual([nodes, moves]);
   });
 
-  test('has an unreachable instance banned while the probes are off, until the next deploy', () => {
-    const cluster = web().configure('rsc_defaults client-probes=false').run(10_000);
-    expect(deploy(cluster, '127.0.0.1')).toMatchObject({ banned: ['n2'] });
-    expect(deploy(cluster, '*')).toEqual({ stopped: ['n3', 'n1'], banned: [] });
-    expect(cluster.where('web-server')).toEqual(nodes);
+  test.for([
+    ['while the periodic probes are off', 'rsc_defaults client-probes=false'],
+    ['if it is an ordinary clone', 'set web.hot-standby false'],
+  ])('keeps its address away from an unreachable release %s', ([, line = '']) => {
+    const cluster = web();
+    const { cib } = cluster;
+    const resources = cib.configuration.resources.map((one) => ({
+      ...one,
+      meta: one.meta.map((set) => ({ ...set, pairs: set.pairs.filter(({ name }) => !line.includes(`.${name} `)) })),
+    }));
+    if (line.startsWith('set')) commit(cluster, cib, { ...cib, configuration: { ...cib.configuration, resources } });
+    else cluster.configure(line);
+    const verdicts = () => reachabilityIn(cluster.run(10_000).cib).map(({ node, state }) => `${node} ${state}`);
+    const periodic = verdicts().length;
+    expect(deploy(cluster, '127.0.0.1')).toEqual({
+      cause: expect.stringContaining('unreachable on n2'),
+      stopped: ['n2'],
+    });
+    cluster.run(60_000).configure('location best web-ip 500: n2\nlocation away web-ip -inf: n1', 10_000);
+    expect(cluster.where('web-ip')).toEqual(['n3']);
+    expect(deploy(cluster, '*')).toEqual({ stopped: ['n2', 'n1', 'n3'] });
+    expect(verdicts()).toHaveLength(periodic);
+  });
+
+  test('watches each of the three instances for the minimum uptime', () => {
+    const timed = (minUptimeMs: number): number => {
+      const cluster = web();
+      const began = cluster.now;
+      deploy(cluster, '*', { minUptimeMs });
+      return cluster.now - began;
+    };
+    expect(timed(20_000) - timed(10_000)).toBeGreaterThanOrEqual(29_000);
+  });
+
+  test('has one instance deployed, although another one is unreachable', () => {
+    const cluster = web();
+    deploy(cluster, '127.0.0.1');
+    expect(deploy(cluster, '*', { node: 'n3' })).toEqual({ stopped: ['n3'] });
+  });
+
+  test('keeps its old address if it does not listen on the new one', () => {
+    const cluster = web();
+    cluster.sockets = () => [{ protocol: 'tcp', address: '0.0.0.0', port: 443 }];
+    const { cause, actions } = set(cluster.run(40_000), 'web --ip fd00::100');
+    expect(cause).toContain('it listens on 0.0.0.0:443, but not on fd00::100');
+    expect(actions.filter((one) => !one.includes('web-ip2'))).toEqual([]);
   });
 
   test('is repaired by a deploy after a release has failed to start', () => {
@@ -184,7 +235,7 @@ describe('a stateless service', () => {
     cluster.conduct = (call) => (call.action === 'start' ? { code: 1 } : conduct(call));
     expect(deploy(cluster, '*').cause).toContain('web failed on n2');
     cluster.run(100_000).conduct = conduct;
-    expect(deploy(cluster, '*')).toEqual({ stopped: ['n3', 'n1'], banned: [] });
+    expect(deploy(cluster, '*')).toEqual({ stopped: ['n3', 'n1'] });
   });
 
   test('gets a new address before it loses the old one, without a restart', () => {
@@ -214,6 +265,51 @@ describe('a service that runs on one node at a time', () => {
     expect(cause).toContain('db failed to start');
     expect(actions.filter((one) => !one.endsWith(home.join()))).toEqual([]);
     expect(cluster.where('db-server')).toEqual(home);
+  });
+
+  /** It runs on n2, and only its stickiness keeps it from n3. */
+  function single(more = ''): ScriptedCluster {
+    const cluster = clusterWith('web --command a --ip 10.0.0.100');
+    cluster.configure(`location home web 5000: n2\nrsc_defaults resource-stickiness=100 ${more}`, 10_000);
+    return cluster.configure('location better web 5001: n3', 10_000);
+  }
+
+  test('is deployed in place', () => {
+    const cluster = single();
+    expect(deploy(cluster, '*')).toEqual({ stopped: ['n2'] });
+    expect(cluster.where('web-server')).toEqual(['n2']);
+  });
+
+  test('fails over if its node is lost during a deploy', () => {
+    const cluster = single();
+    const earlier = cluster.callsOf('stop').length;
+    const cut = (): void =>
+      void (cluster.isUp('n2') && cluster.callsOf('stop').length > earlier && cluster.powerOff('n2'));
+    expect(deploy(cluster, '*', {}, cut).cause).toBeUndefined();
+    expect(cluster.where('web-server')).toEqual(['n3']);
+  });
+
+  test.for(['', 'client-probes=false'])('fails a deploy that listens only on localhost, with "%s"', (more) => {
+    const cluster = single(more);
+    expect(deploy(cluster, '127.0.0.1').cause).toContain('web is unreachable on n2: it listens on 127.0.0.1:443');
+    expect(deploy(cluster, '*')).toEqual({ stopped: ['n2'] });
+  });
+
+  test('fails a deploy that moves one of its ports to localhost', () => {
+    const cluster = single();
+    cluster.sockets = () => [80, 443].map((port) => ({ protocol: 'tcp', address: '*', port }));
+    expect(deploy(cluster.run(40_000), '127.0.0.1').cause).toContain('it listens on 127.0.0.1:443');
+  });
+
+  test('is repaired by a deploy after a release has failed on all nodes', () => {
+    const cluster = single();
+    const { conduct } = cluster;
+    cluster.conduct = (call) =>
+      call.action === 'start' && call.subject === 'web-server' ? { code: 1 } : conduct(call);
+    expect(deploy(cluster, '*').cause).toContain('web failed on n2');
+    cluster.run(100_000).conduct = conduct;
+    expect(deploy(cluster, '*').cause).toBeUndefined();
+    expect(cluster.where('web-server')).toHaveLength(1);
   });
 
   test('stops only the program that it loses', () => {

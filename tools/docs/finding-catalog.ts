@@ -150,7 +150,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
     'A cluster-wide setting is not the same on all nodes, usually after a configuration file was edited.',
   'settings.outdated': 'A node cannot save a change of the cluster settings in its configuration file.',
   'standby.blocked': 'An instance of a hot standby cannot start, because a service that it needs is down.',
-  'standby.unreachable': 'A deploy has stopped an instance of a hot standby, because other nodes could not reach it.',
+
   'ticket.awaited': 'Resources are stopped because this site does not hold their ticket.',
   'ticket.voterMissing': 'A site or arbiter is not taking part in the lease of a ticket.',
 };

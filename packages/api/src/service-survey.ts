@@ -1,5 +1,4 @@
 /** What the `service` commands need to know about each member, and the steps that they run there outside the cluster's control. */
-import type { ServiceSocket } from '@systole/cib';
 import { Type } from 'typebox';
 import { type PostgresqlSurveyRequest, postgresqlSurveySchema } from './postgresql-survey.ts';
 import { type StorageSurvey, type StorageSurveyRequest, storageSurveySchema } from './storage-survey.ts';
@@ -75,8 +74,6 @@ export interface ServiceSurvey {
   readonly actionProblem?: string;
   /** Listening TCP sockets. */
   readonly listeners: readonly ServiceListener[];
-  /** With `connect`: the TCP and UDP sockets of the service's own processes. Absent if they are unknown. */
-  readonly sockets?: readonly ServiceSocket[];
   /** Why the request to `url` has failed. */
   readonly checkProblem?: string;
   /** The results of `connect`. */

@@ -224,8 +224,6 @@ export interface ImpairedStandby {
   readonly waitsFor: readonly string[];
   /** The nodes that could run an instance, and have none. */
   readonly missing: readonly string[];
-  /** The nodes from which a deploy has banned it, because other nodes could not reach the new release. */
-  readonly unreachable: readonly string[];
 }
 
 export interface AlertFailureRow {

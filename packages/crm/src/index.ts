@@ -51,4 +51,9 @@ export { procedureAttribute } from './status/procedure-attribute.ts';
 export { compareRanks, type Rank, rankIn } from './contract/rank.ts';
 export { runsWithoutQuorum } from './status/watchdogs.ts';
 export { leasesOf } from './status/leases.ts';
-export { keepsDataNodes, sharesConnections, storesConcurrentProcedures } from './contract/feature-set.ts';
+export {
+  keepsDataNodes,
+  rollsEveryRestart,
+  sharesConnections,
+  storesConcurrentProcedures,
+} from './contract/feature-set.ts';

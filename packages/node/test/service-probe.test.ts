@@ -16,6 +16,7 @@ class Cluster {
   isOnInterface = true;
   callId = 1;
   sockets = (_node: string): readonly ServiceSocket[] | undefined => [tcp('0.0.0.0')];
+  otherSockets: readonly ServiceSocket[] = [];
   connect = (_from: string, _target: ProbeTarget): ProbeOutcome => 'open';
   readonly attempts: ProbeTarget[] = [];
   readonly probes: Map<string, ServiceProbe>;
@@ -27,7 +28,7 @@ class Cluster {
     const names = ['n1', 'n2', 'n3'].slice(0, nodes);
     this.probes = new Map(names.map((name) => [name, new ServiceProbe(() => (this.#id += 1))]));
     const addresses = [{ id: 'ip', ip }];
-    this.#service = { name: 'web', isHotStandby: true, isManaged: true, servers: [], addresses, ports: [], ...service };
+    this.#service = { name: 'web', hasStandbys: true, isManaged: true, servers: [], addresses, ports: [], ...service };
   }
 
   get now(): number {
@@ -55,7 +56,7 @@ class Cluster {
     const situation = {
       service: this.#service,
       self,
-      callId: this.#service.isHotStandby || self === this.holder ? this.callId : undefined,
+      callId: this.#service.hasStandbys || self === this.holder ? this.callId : undefined,
       addresses: self === this.holder ? [ip] : [],
       isObserver: true,
       others: new Map(others.map(([name, { report }]) => [name, parseReport(JSON.stringify(report))])),
@@ -78,6 +79,7 @@ class Cluster {
       id,
       addresses,
       nodeAddress: `10.0.0.${self.slice(1)}`,
+      otherSockets: this.otherSockets,
       ...(sockets && { sockets }),
     };
   }
@@ -115,7 +117,7 @@ test.for([
 
 test('such an address is unreachable only if the service has listened on it, or does so on another node', () => {
   const elsewhere = { sockets: () => [tcp('10.0.0.1')], connect: () => 'timeout' as const };
-  const shared = (isHotStandby = false): Cluster => new Cluster(2, { isHotStandby, sharesAddresses: true });
+  const shared = (hasStandbys = false): Cluster => new Cluster(2, { hasStandbys, sharesAddresses: true });
   expect(Object.assign(shared(), elsewhere).run(120).verdict('n1')).toMatchObject({ reason: 'shared-address' });
   expect(after(shared(), elsewhere, 120).verdict('n1')).toMatchObject({ reason: 'not-listening', isOutage: true });
   const sockets = (node: string) => [tcp(node === 'n1' ? '10.0.0.1' : '0.0.0.0')];
@@ -152,7 +154,7 @@ test.for([
 });
 
 test('a single copy that fails over to a closed port is an outage, although its observer has never reached it', () => {
-  const cluster = after(new Cluster(2, { isHotStandby: false }), { holder: 'n2', connect: closedOn('n2') });
+  const cluster = after(new Cluster(2, { hasStandbys: false }), { holder: 'n2', connect: closedOn('n2') });
   expect([cluster.verdict('n1'), cluster.verdict('n2')]).toMatchObject([undefined, { isOutage: true }]);
 });
 
@@ -219,7 +221,7 @@ test.for([
   expect([verdict?.state, verdict !== undefined && 'isOutage' in verdict]).toEqual(['unreachable', isOutage]);
 });
 
-const checked = { ports: [{ port: 80, check: 'http://localhost/' }], isHotStandby: false };
+const checked = { ports: [{ port: 80, check: 'http://localhost/' }], hasStandbys: false };
 
 test.for(['denied', 'rejected'] as const)('a check that is %s from the start is not repeated', (outcome) => {
   const connect: Cluster['connect'] = (_from, { check }) => (check ? outcome : 'open');
@@ -330,7 +332,7 @@ test('if the floating address fails on both nodes, only a cleanup ends the hold-
   const connect: Cluster['connect'] = (_from, { address }) => (address === undefined ? 'open' : 'timeout');
   const cluster = after(after(new Cluster(2), { connect }), { holder: 'n2' }, 700);
   expect([cluster.verdict('n1'), cluster.verdict('n2')]).toMatchObject([{ isHeld: true }, { isOutage: true }]);
-  cluster.probes.get('n1')?.release();
+  cluster.probes.get('n1')?.cleanUp();
   expect(cluster.run(1).verdict('n1')?.state).toBe('reachable');
 });
 
@@ -459,17 +461,64 @@ test('a holder that begins to deny the check is not verified, keeps the address,
   after(cluster, { connect: (_from, { check, address }) => (check && address ? 'denied' : 'open') }, 400);
   expect(cluster.verdict('n1')).toEqual({ state: 'unverified', reason: 'denied', callId: 1 });
   expect(cluster.attempts.filter(({ check, address }) => check && address)).toHaveLength(2);
-  after(cluster, { connect: (_from, { check }) => (check ? 'passed' : 'open') }, 300);
+  after(cluster, { connect: (_from, { check }) => (check ? 'passed' : 'open') }, 600);
   expect(cluster.verdict('n1')?.state).toBe('reachable');
 });
 
 test('a node on which a single copy was unreachable is not verified until a cleanup, or until it answers there', () => {
   const movedAway = (): Cluster =>
-    after(after(new Cluster(2, { isHotStandby: false }), { connect: closedOn('n1') }), { holder: 'n2' });
+    after(after(new Cluster(2, { hasStandbys: false }), { connect: closedOn('n1') }), { holder: 'n2' });
   const cluster = movedAway();
   expect(cluster.verdict('n1')).toEqual({ state: 'unverified', reason: 'failed-before', callId: 1 });
-  cluster.probes.get('n1')?.release();
+  cluster.probes.get('n1')?.cleanUp();
   expect(cluster.run(1).verdict('n1')).toBeUndefined();
   const repaired = after(movedAway(), { holder: 'n1', connect: () => 'open' });
   expect(after(repaired, { holder: 'n2' }).verdict('n1')).toBeUndefined();
+});
+
+test('a denied request is not repeated after restarts, reloads or moves, but only after a cleanup', () => {
+  const connect: Cluster['connect'] = (_from, { check }) => (check ? 'denied' : 'open');
+  const cluster = Object.assign(new Cluster(2, { ports: checked.ports }), { connect }).run(30);
+  const requests = (): number => cluster.attempts.filter(({ check }) => check).length;
+  after(cluster, { holder: 'n2' });
+  const first = requests();
+  for (const callId of [2, 3, 4])
+    after(cluster, { callId, holder: `n${1 + (callId % 2)}` })
+      .probes.get('n1')
+      ?.retest();
+  expect(cluster.run(900) && requests()).toBe(first);
+  cluster.probes.get('n2')?.cleanUp();
+  expect(cluster.run(20) && requests()).toBe(first + 1);
+});
+
+test('nothing waits for a path that has never been open', () => {
+  const cluster = Object.assign(new Cluster(2), { connect: closedOn('n1', 'n2') }).run(30);
+  for (const callId of [2, 3, 4]) {
+    Object.assign(cluster, { callId }).run(3);
+    for (const node of ['n1', 'n2']) expect(cluster.verdict(node)).toMatchObject({ reason: 'never-reached', callId });
+  }
+});
+
+test.for([
+  [[tcp('*')], { state: 'unverified', reason: 'shared-address' }],
+  [[tcp('127.0.0.1')], { state: 'unreachable', reason: 'not-listening' }],
+] as const)(
+  'a service on localhost is unreachable only if nothing else listens on its address: %#',
+  ([otherSockets, verdict]) => {
+    const behind = { sockets: () => [tcp('127.0.0.1', 8000)], otherSockets, connect: () => 'refused' as const };
+    expect(Object.assign(new Cluster(2), behind).run(30).verdict('n1')).toMatchObject(verdict);
+  },
+);
+
+test('another program on the address does not hide that a service has stopped listening there', () => {
+  const cluster = Object.assign(new Cluster(2, { hasStandbys: false }), { otherSockets: [tcp('*', 9100)] });
+  after(cluster, { callId: 2, sockets: () => [tcp('127.0.0.1')], connect: () => 'refused' });
+  expect(cluster.verdict('n1')).toMatchObject({ reason: 'not-listening', isOutage: true });
+});
+
+test('a container that publishes its checked port only on localhost is unreachable', () => {
+  const published = { sockets: () => undefined, otherSockets: [tcp('127.0.0.1')], connect: () => 'refused' as const };
+  expect(Object.assign(new Cluster(2, checked), published).run(30).verdict('n1')).toMatchObject({
+    reason: 'not-listening',
+  });
 });

@@ -9,8 +9,8 @@ import {
 import { checkNeededServices } from '@systole/diagnostics/questions/blocked-restart';
 import { Draft } from '@systole/language/draft/draft';
 import { beyondOperating } from '@systole/language/edits/operating';
-import { callsOf, requestRoll, restartResources } from '@systole/language/edits/restart';
-import { hotStandbysIn, impairedStandbysIn, laterChanges, reportRolls, resourceRows } from '@systole/pe';
+import { callsOf, requestRestart, restartResources } from '@systole/language/edits/restart';
+import { impairedStandbysIn, laterChanges, reportRolls, resourceRows } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { basics, running } from './support/running.ts';
 import type { Scenario } from './support/scenario.ts';
@@ -266,7 +266,9 @@ describe('a needed service', () => {
     const state = cluster.decide().clusterState;
     const resources = resourceRows(state, { isComplete: true });
     const facts = { now: cluster.now, resources, impairedStandbys: impairedStandbysIn(state) };
-    expect(() => restartResources(new Draft(cluster.cib.configuration), [id], facts)).toThrow('while db is down');
+    expect(() =>
+      restartResources(new Draft(cluster.cib.configuration), [id], { ...facts, status: cluster.cib.status }),
+    ).toThrow('while db is down');
   });
 
   test('that is down prevents the restart of any other resource, unless it is forced', () => {
@@ -417,7 +419,7 @@ describe('a requested restart', () => {
     const draft = new Draft(cib.configuration);
     const resources = resourceRows(state, { isComplete: true });
     const unavailableNodes = state.nodes.filter((node) => node.isMaintenance || node.isStandby).map(({ name }) => name);
-    const facts = { now, resources, unavailableNodes, hotStandbys: hotStandbysIn(state), status: cib.status };
+    const facts = { now, resources, unavailableNodes, status: cib.status };
     restartResources(draft, [id], facts);
     expect(beyondOperating(cib.configuration, draft.finish())).toBeUndefined();
     expect(pendingOperations(draft.finish())).toHaveLength(1);
@@ -463,9 +465,62 @@ describe('a requested restart', () => {
     expect(run(request(cluster))).toContain('stop app n1');
   });
 
+  test('of an ordinary clone goes one node at a time, and moves its address first', () => {
+    const cluster = request(established(service.replace('hot-standby=true', '')));
+    expect(run(cluster)).toBe(wholeRoll);
+  });
+
+  test('of an ordinary clone stops at the first failure', () => {
+    const cluster = request(established(service.replace('hot-standby=true', '')));
+    expect(run(cluster, badStart)).not.toMatch(/n1|n3/);
+  });
+
+  describe('of a resource that runs on one node', () => {
+    /** It runs on n1, and only its stickiness keeps it from n2. */
+    const single = (): Scenario =>
+      established('primitive db ocf:test:db meta resource-stickiness=100\nlocation first db 10: n1').configure(
+        'location better db 50: n2',
+      );
+    const stopped = (): Scenario => request(single(), 'db').inject({ results: ['db_stop_0@n1=0'] });
+
+    test('happens once, in place', () => {
+      expect(run(request(single(), 'db'))).toBe('stop db n1, start db n1');
+    });
+
+    test('stays in place if the transition is interrupted after the stop', () => {
+      expect(run(stopped())).toBe('start db n1');
+    });
+
+    test('does not block a failover', () => {
+      expect(run(stopped().inject({ nodesDown: ['n1'] }))).toBe('start db n2');
+      expect(run(stopped(), { 'start db n1': 1 })).toContain('start db n2');
+      expect(run(stopped().configure('node n1 attributes standby=on'))).toBe('start db n2');
+    });
+
+    test('waits for quorum', () => {
+      const frozen = request(single().configure('property no-quorum-policy=freeze'), 'db');
+      expect(run(frozen.inject({ hasQuorum: false }))).toBe('');
+    });
+  });
+
+  test('of a promotable clone stops all instances before it starts any', () => {
+    const pair =
+      'primitive db ocf:test:db\nclone dbs db meta promotable=true clone-max=2\nnode n1 attributes master-db=10';
+    const verbs = run(request(established(pair), 'dbs')).replaceAll(/ db n\d/g, '');
+    expect(verbs).toBe('stop, stop, start, start');
+  });
+
+  test('of a bundle restarts its containers, and that of its primitive does not', () => {
+    const bundle = 'primitive www ocf:test:www\nbundle box docker image=a network control-port=3121 primitive www';
+    expect(run(request(established(bundle), 'box'))).toMatch(
+      /stop www.*stop box-docker-0 (n\d).*start box-docker-0 \1.*start www/,
+    );
+    expect(run(request(established(bundle), 'www'))).toBe('stop www box-0, start www box-0');
+  });
+
   test('does not wait for a second instance', () => {
     const cluster = established().configure('node n2 attributes standby=on\nnode n3 attributes standby=on').settle();
-    expect(run(request(cluster))).toBe('stop app n1');
+    expect(run(request(cluster))).toBe(`${restart('n1')}, |`);
   });
 });
 
@@ -544,7 +599,7 @@ describe('the verdict of the client probes', () => {
     expect(awaited(later(cluster, 610))).toBeUndefined();
     expect(awaited(publish(cluster, 'n1', { state: 'unverified', reason: 'pending' }))).toHaveLength(1);
     const draft = new Draft(cluster.cib.configuration);
-    requestRoll(draft, 'web', { calls: [], isForced: true }, cluster);
+    requestRestart(draft, ['web'], { calls: [], isForced: true }, cluster);
     expect(awaited(cluster.load(draft.finish()))).toBeUndefined();
   });
 
@@ -561,7 +616,7 @@ describe('the verdict of the client probes', () => {
     expect(nextStop(publish(stalls(), 'n3', unreachable))).toBe('n3');
     const cluster = stalls();
     const draft = new Draft(cluster.cib.configuration);
-    requestRoll(draft, 'web', { calls: [], isForced: true }, cluster);
+    requestRestart(draft, ['web'], { calls: [], isForced: true }, cluster);
     expect(nextStop(cluster.load(draft.finish()))).toBe('n3');
   });
 

@@ -212,9 +212,13 @@ test('a dry run names services and programs, and its JSON keeps the IDs', () => 
 
 test('a dry run does not call a restarted database disabled', () => {
   const draft = new Draft(cib.configuration);
-  restartResources(draft, ['database'], { now: present.now, resources: factsOf(cib).report.resources });
+  restartResources(draft, ['database'], {
+    now: present.now,
+    resources: factsOf(cib).report.resources,
+    status: cib.status,
+  });
   expect(renderPlan(cib, { ...cib, configuration: draft.finish() }, present)).toContain(
-    "stop database's PostgreSQL on n1 (primary), because it is restarted",
+    "restart database's PostgreSQL on n1 (primary), because a restart was requested",
   );
 });
 

@@ -1,9 +1,7 @@
 import type { Loss } from '@systole/api';
 import { type Cib, type NodeState, reachabilityPrefix } from '@systole/cib';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
-import { Draft } from '@systole/language/draft/draft';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
-import { banUnreachable } from '@systole/language/edits/placement';
 import { inject } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import type { LossFacts } from '../src/resilience/loss-facts.ts';
@@ -369,15 +367,6 @@ test("the loss of a remote node strands only the services that cannot leave it, 
   const banned = names.map((name) => `location not-${name} web -inf: ${name}`);
   expect(strandedServices(cluster(remote), 'r1', present).resources).toEqual([]);
   expect(strandedServices(cluster([...remote, ...banned]), 'r1', present).resources).toEqual(['web']);
-});
-
-test('a release that a deploy has rejected is a weak point, because another instance may restart with it', () => {
-  const cib = cluster(['primitive app ocf:heartbeat:Dummy', 'clone shop app']);
-  const draft = new Draft(cib.configuration);
-  banUnreachable(draft, 'shop', 'n2');
-  const fixes = (configuration: Cib['configuration']) =>
-    risksOf(factsOf({ ...cib, configuration })).filter(({ fix }) => fix.endsWith('systole service deploy shop'));
-  expect([fixes(cib.configuration).length, fixes(draft.finish()).length]).toEqual([0, 1]);
 });
 
 describe('a state disk that cannot store changes', () => {

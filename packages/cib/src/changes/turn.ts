@@ -153,11 +153,19 @@ export const describeProcedure = ({ command, user, holder }: Procedure): string 
   `"${command}" (started by ${user} on ${holder})`;
 
 /** Whether the daemons have ended a procedure, and keep it only until its command has read its logs. */
-export function hasEnded({ data }: Procedure): boolean {
+export const hasEnded = (procedure: Procedure): boolean => storedProgress(procedure).hasEnded === true;
+
+interface StoredProgress {
+  readonly hasEnded?: true;
+  readonly memory?: { readonly probed?: string };
+}
+
+/** The fields of a procedure's progress that concern the rest of the cluster. */
+export function storedProgress({ data }: Procedure): StoredProgress {
   try {
-    return (JSON.parse(data?.['progress'] ?? '{}') as { readonly hasEnded?: true }).hasEnded === true;
+    return (JSON.parse(data?.['progress'] ?? '{}') as StoredProgress | null) ?? {};
   } catch {
     // The status must still report a procedure whose progress was masked or edited.
-    return false;
+    return {};
   }
 }

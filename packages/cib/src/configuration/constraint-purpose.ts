@@ -19,8 +19,6 @@ const reservedComments = {
   pin: 'temporary-pin',
   /** Belongs to a move in progress. The cluster removes it afterwards. */
   move: 'temporary-move',
-  /** Bans an instance that other nodes could not reach after a deploy. */
-  'failed-deploy': 'unreachable-after-deploy',
 } as const;
 
 export type StoredPurpose = keyof typeof reservedComments;

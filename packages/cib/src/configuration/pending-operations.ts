@@ -9,9 +9,8 @@ import type { Constraint } from '../model/constraints.ts';
 import { type Resource, resourcesWithin } from '../model/resources.ts';
 import { constraintPurpose, withPurpose } from './constraint-purpose.ts';
 
-/** The id of the attribute set that stops a resource or, with a node, of the constraint that stops one instance. */
-export const restartId = (resource: string, node?: string): string =>
-  `cli-restart-${resource}${node === undefined ? '' : `-on-${node}`}`;
+/** The id of the attribute set that requests the restart of a resource. */
+export const restartId = (resource: string): string => `cli-restart-${resource}`;
 
 /** The id of the attribute set that suspends the stickiness of a resource, or the default stickiness. */
 export const relocateId = (resource?: string): string => `cli-relocate${resource === undefined ? '' : `-${resource}`}`;
@@ -25,8 +24,6 @@ export interface PendingOperation {
   readonly resources: readonly string[];
   /** The ids of its attribute sets and constraints. */
   readonly ids: readonly string[];
-  /** For the restart of one instance of a clone or bundle, its node. */
-  readonly node?: string;
 }
 
 export function pendingOperations(configuration: Configuration): readonly PendingOperation[] {
@@ -51,8 +48,8 @@ export function pendingOperations(configuration: Configuration): readonly Pendin
     if (constraint.kind !== 'location' || constraint.resource === undefined) continue;
     const { id, resource } = constraint;
     const elements = { resources: [resource], ids: [id] };
-    const prefix = restartId(resource, '');
-    if (id.startsWith(prefix)) add(id, { kind: 'restart', node: id.slice(prefix.length), ...elements });
+    // The previous release restarts one instance of a clone with a ban, which must not stay behind.
+    if (id.startsWith(restartId(resource))) add(id, { kind: 'restart', ...elements });
     else if (constraintPurpose(constraint) === 'move') add(resource, { kind: 'move', ...elements });
   }
   return [...found.values()];

@@ -2,6 +2,7 @@
  * Whether clients can reach an instance of a service. Its own node decides that from its sockets and the other members' probes,
  * and publishes the verdict in a transient attribute. The policy engine, the status and the alerts only read it.
  */
+import { proceduresIn, storedProgress } from '../changes/turn.ts';
 import type { Cib } from '../model/cib.ts';
 
 /** Followed by the name of the service. */
@@ -20,8 +21,8 @@ export const unreachableAlertPrefix = '#unreachable-';
  * - `only-others-reached`: a standby has never been reached on a port on which another instance has.
  * - `floating-only`: a standby listens on the floating address, but not on its node's own.
  * - `no-socket`: a standby would have to open a socket when the address arrives, which no instance has been seen to do.
- * - `shared-address`: it has never listened on the floating address, which may be meant for a service that is colocated with it.
- * - `denied`: it accepts connections, but answers with a 4xx status to an HTTP check that used to pass, which may be intended.
+ * - `shared-address`: it has never listened on the floating address, where a reverse proxy or a colocated service may serve its clients.
+ * - `denied`: it accepts connections, but turns away an HTTP check that used to pass, which may be intended.
  * - `failed-before`: it cannot be probed on this node now, and did not answer when it last had the floating address there.
  */
 export type UnverifiedReason =
@@ -67,9 +68,23 @@ export type Reachability =
   | { readonly state: 'unverified'; readonly reason: UnverifiedReason; readonly isAvoided?: true }
   | Unreachable;
 
+/** What a verdict covers. */
+export interface VerdictScope {
+  /** The floating addresses on the instance's node. */
+  readonly addresses: readonly string[];
+  /** Those of them to which no other node has ever connected. */
+  readonly closed: readonly string[];
+  /** The ports that clients may use, as `53/udp`. */
+  readonly ports: readonly string[];
+}
+
 export type ReachabilityVerdict = Reachability & {
   /** The call id of the instance's latest start, promotion or probe. The verdict is about nothing that ran before. */
   readonly callId: number;
+  /** Present while a procedure asks for verdicts. */
+  readonly scope?: VerdictScope;
+  /** The periodic probes do not cover this instance. It is still probed for as long as it fails its clients. */
+  readonly isOnDemand?: true;
 };
 
 /** A value that no daemon wrote is ignored. */
@@ -100,6 +115,13 @@ export const reachabilityIn = ({ status }: Cib): readonly InstanceReachability[]
           return verdict === undefined ? [] : { ...verdict, service: name.slice(reachabilityPrefix.length), node };
         }),
     );
+
+/** The services on which a procedure has asked for verdicts. The request is part of its progress, so it cannot outlive it. */
+export const servicesUnderTest = ({ status }: Cib): readonly string[] =>
+  proceduresIn(status).flatMap((procedure) => {
+    const { hasEnded, memory } = storedProgress(procedure);
+    return hasEnded === true || procedure.failure !== undefined ? [] : (memory?.probed ?? []);
+  });
 
 export const isPendingVerdict = (verdict: Reachability | undefined): boolean =>
   verdict?.state === 'unverified' && (verdict.reason === 'pending' || verdict.reason === 'paused');

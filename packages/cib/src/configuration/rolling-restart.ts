@@ -1,8 +1,6 @@
-/** What the CIB records for the rolling restart of a hot standby. The policy engine derives everything else. */
-import type { Configuration } from '../model/configuration.ts';
+/** What the CIB records for a restart. The policy engine derives everything else. */
 import { type OperationRecord, startCallsName } from '../model/status.ts';
 import { metaAttribute } from '../options/read.ts';
-import { constraintPurpose } from './constraint-purpose.ts';
 
 /** The keys of a `StandbyRevision` in an action's meta attributes, and in the `other` attributes of its record. */
 export const standbyRevisionMeta = 'standby_revision';
@@ -25,14 +23,14 @@ export function standbyRevisionOf({ other }: OperationRecord): StandbyRevision |
 }
 
 /**
- * The temporary meta attribute with which `resource restart` requests a rolling restart. It lists the starts and failures
+ * The temporary meta attribute with which a command requests a restart. It lists the starts and failures
  * that preceded the request, so it needs no clock, and no instance is restarted twice.
  */
 export const restartRequestName = 'restart-calls';
 
 /** Identifies a record in such a request. A probe stands for the start of the copy that it found. */
 export const callOf = (node: string, { callId, exitCode, other }: OperationRecord): string =>
-  `${node}:${(exitCode === 0 ? other?.[startCallsName] : undefined) ?? callId}`;
+  `${node}:${(exitCode === 0 || exitCode === 8 ? other?.[startCallsName] : undefined) ?? callId}`;
 
 /** Identifies a start that was in flight at the request. It had no call id yet, but may have loaded the old files already. */
 export const pendingCallOf = (node: string, { transitionKey = '' }: OperationRecord): string =>
@@ -40,6 +38,10 @@ export const pendingCallOf = (node: string, { transitionKey = '' }: OperationRec
 
 export interface RestartRequest {
   readonly calls: readonly string[];
+  /** Where the copies were running. They start there again, unless they cannot. */
+  readonly nodes?: readonly string[] | undefined;
+  /** It is for a single instance of a clone, which restarts whatever the state of the others is. */
+  readonly isSole?: boolean | undefined;
   /** How long each restarted instance must stay up, if not for the default time. */
   readonly uptimeSeconds?: number | undefined;
   /** Neither the standby check, nor an unreachable instance, nor the lack of another instance stops the restart. */
@@ -47,11 +49,19 @@ export interface RestartRequest {
 }
 
 const uptimeWord = 'uptime=';
+const nodeWord = '@';
 const forceWord = 'force';
+const soleWord = 'sole';
 
 /** The options are further words in the list. */
-export const formatRestartRequest = ({ calls, uptimeSeconds, isForced }: RestartRequest): string =>
-  [calls, uptimeSeconds === undefined ? [] : uptimeWord + uptimeSeconds, isForced === true ? forceWord : []]
+export const formatRestartRequest = ({ calls, nodes = [], uptimeSeconds, isForced, isSole }: RestartRequest): string =>
+  [
+    calls,
+    nodes.map((node) => nodeWord + node),
+    isSole === true ? soleWord : [],
+    uptimeSeconds === undefined ? [] : uptimeWord + uptimeSeconds,
+    isForced === true ? forceWord : [],
+  ]
     .flat()
     .join(' ');
 
@@ -60,6 +70,8 @@ export function parseRestartRequest(value: string): RestartRequest {
   const uptime = Number(words.find((word) => word.startsWith(uptimeWord))?.slice(uptimeWord.length));
   return {
     calls: words.filter((word) => word.includes(':')),
+    nodes: words.filter((word) => word.startsWith(nodeWord)).map((word) => word.slice(nodeWord.length)),
+    isSole: words.includes(soleWord),
     uptimeSeconds: Number.isFinite(uptime) ? uptime : undefined,
     isForced: words.includes(forceWord),
   };
@@ -68,29 +80,6 @@ export function parseRestartRequest(value: string): RestartRequest {
 /** Whether a request with these calls was made after the start or failure had begun. */
 export const isListedCall = (calls: readonly string[], node: string, record: OperationRecord): boolean =>
   calls.includes(callOf(node, record)) || calls.includes(pendingCallOf(node, record));
-
-/** The ban with which a deploy stops an instance that other nodes cannot reach. */
-export const isUnreachableBan = (constraint: Configuration['constraints'][number]): boolean =>
-  constraintPurpose(constraint) === 'failed-deploy';
-
-/** Such a ban describes the release that is installed now, so a return to an earlier configuration must not change it. */
-export function withCurrentUnreachableBans(earlier: Configuration, live: Configuration): Configuration {
-  const others = earlier.constraints.filter((one) => !isUnreachableBan(one));
-  const bans = live.constraints.filter(
-    (ban) =>
-      ban.kind === 'location' &&
-      isUnreachableBan(ban) &&
-      earlier.resources.some(({ id }) => id === ban.resource) &&
-      !others.some(({ id }) => id === ban.id),
-  );
-  return { ...earlier, constraints: [...others, ...bans] };
-}
-
-/** The nodes from which a failed deploy has banned the clone. */
-export const unreachableNodes = ({ constraints }: Configuration, clone: string): readonly string[] =>
-  constraints.flatMap((one) =>
-    one.kind === 'location' && one.resource === clone && isUnreachableBan(one) ? (one.node ?? []) : [],
-  );
 
 /** Whether a clone with these meta attributes is a hot standby. The attribute has no effect on a promotable clone. */
 export const declaresHotStandby = (meta: ReadonlyMap<string, string>): boolean =>

@@ -5,12 +5,11 @@ import { stallsOfRestart } from '@systole/diagnostics/decision/stalled-restart';
 import { unreachableSince } from '@systole/diagnostics/outcome/unreachable-instances';
 import { checkNeededServices } from '@systole/diagnostics/questions/blocked-restart';
 import { factsOf } from '@systole/language/edits/operation';
-import { notRestarted, restartInstance, restartResources } from '@systole/language/edits/restart';
+import { notRestarted, restartResources } from '@systole/language/edits/restart';
 import { type ClusterState, primitivesOf, reportRolls, startBlockers, topOf } from '@systole/pe';
 import { changeDraft } from '../call/change.ts';
 import { type CommandOutput, exitCodes, failure, needsCluster, success } from '../call/command-context.ts';
 import { activeNodesOf, type CallAbout, changeOptions, type ResourceCall, timeoutOf } from './call.ts';
-import { placementOf } from './placement.ts';
 
 /** Pacemaker's default for `--wait`. */
 const defaultTimeoutMs = 3_600_000;
@@ -70,8 +69,6 @@ export async function restart(call: CallAbout): Promise<CommandOutput> {
   if (nodesIn(call.state).length === 0)
     return failure(exitCodes.noSuch, `${id} is not running${where}, so it cannot be restarted`);
   const isOneInstance = node !== undefined && (top.kind === 'clone' || top.kind === 'bundle');
-  const placement = isOneInstance ? placementOf(call) : {};
-  if ('code' in placement) return placement;
   if (context.saveFile !== undefined) return needsCluster;
 
   // A needed service that is failing over is running again when the cluster is idle.
@@ -83,9 +80,8 @@ export async function restart(call: CallAbout): Promise<CommandOutput> {
   let warnings: readonly string[] = [];
   let requested = context.cib.configuration;
   const begun = await changeDraft(context, changeOptions(call, `restart ${id}${where}`), (draft) => {
-    warnings = checkNeededServices(context.clusterState(), placement.role === 'Promoted' ? [] : [id], isForced);
-    if (isOneInstance) restartInstance(draft, top.configId, node.name, placement.role ?? 'Started', facts);
-    else restartResources(draft, [id], facts);
+    warnings = checkNeededServices(context.clusterState(), [id], isForced);
+    restartResources(draft, [isOneInstance ? top.configId : id], facts, isOneInstance ? node.name : undefined);
     requested = draft.finish();
     return success();
   });
@@ -95,8 +91,7 @@ export async function restart(call: CallAbout): Promise<CommandOutput> {
   const remaining = notRestarted(status, context.cib.status, names).filter(
     (one) => one.node === (node?.name ?? one.node),
   );
-  // A ban of the promoted role only demotes the instance.
-  if (remaining[0] !== undefined && placement.role !== 'Promoted') {
+  if (remaining[0] !== undefined) {
     const [stall] = stallsOfRestart(requested, context.cib, { now: context.wall, timeZone: context.timeZone });
     const cause = stall === undefined ? `; see systole explain ${id}` : `, because ${stall}`;
     return failure(exitCodes.error, `${id} is still running on ${remaining[0].node}${cause}`);

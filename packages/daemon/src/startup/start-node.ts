@@ -250,7 +250,7 @@ export async function startNode(
     agentState: places.agentState ?? '',
     unitDirectories: places.systemdUnits,
   });
-  const surveyor = new ServiceSurveyor(node.self, places, socketFinder);
+  const surveyor = new ServiceSurveyor(node.self, places);
   const clientProber = new ClientProber({
     sockets: socketFinder,
     addressOf: (name) => {

@@ -1,9 +1,9 @@
 /** Previews a configuration change: the statements that differ, and the actions that the cluster would take. */
 import { ResourceNames } from '@systole/api/resource-names';
-import { type Cib, policyInput, resourceIdOf, restartId } from '@systole/cib';
+import { type Cib, policyInput, resourceIdOf } from '@systole/cib';
 import { type Change, type Decision, laterChanges, schedule, summarize } from '@systole/pe';
 import { fromConfiguration, type Item } from '@systole/language/model/items';
-import { readValue, setsOf } from '@systole/language/model/values';
+import { readValue } from '@systole/language/model/values';
 import { configuredNames } from '../findings/part-names.ts';
 import { changedStatements, diffItems } from './diff.ts';
 import { namedReason, partChangeText } from './part-changes.ts';
@@ -117,7 +117,7 @@ export function changeText(change: Change, cib?: Cib, names: ResourceNames = pla
 }
 
 function reasonText(change: Change, cib: Cib | undefined, names: ResourceNames): string {
-  const why = (cib && whyStopped(change, cib, names)) ?? change.reason;
+  const why = (cib && whyStopped(change, cib)) ?? change.reason;
   return why === undefined ? '' : `, because ${namedReason(why, change.rsc ?? '', names)}`;
 }
 
@@ -131,14 +131,10 @@ function itemOf({ rsc = '' }: Change, { configuration }: Cib): Item | undefined 
   return items.get(resourceIdOf(rsc));
 }
 
-const isRestarted = (item: Item): boolean => setsOf(item, 'meta').some(({ id }) => id === restartId(item.id));
-
 /** The policy engine only reports that no node is available. This finds the more useful underlying reason. */
-function whyStopped(change: Change, cib: Cib, names: ResourceNames): string | undefined {
+function whyStopped(change: Change, cib: Cib): string | undefined {
   if (change.change !== 'stop' || change.rsc === undefined) return undefined;
   const item = itemOf(change, cib);
   if (item === undefined) return 'it is no longer configured';
-  const service = itemOf({ ...change, rsc: names.serviceOf(change.rsc) }, cib) ?? item;
-  if (isRestarted(item) || isRestarted(service)) return 'it is restarted';
   return readValue(item, 'meta', 'target-role')?.toLowerCase() === 'stopped' ? 'its target-role is Stopped' : undefined;
 }

@@ -1,22 +1,14 @@
 /** Reports the instances of a hot standby that are stopped although they have not failed. */
 import type { ImpairedStandby, StatusFinding, StatusReport } from '@systole/api';
-import { listed, sh } from '@systole/kernel';
+import { listed } from '@systole/kernel';
 
 export const impairedStandbyFindings = ({
   impairedStandbys = [],
 }: Pick<StatusReport, 'impairedStandbys'>): readonly StatusFinding[] => impairedStandbys.flatMap(findingsOf);
 
-function findingsOf({ resource, waitsFor, missing, unreachable }: ImpairedStandby): readonly StatusFinding[] {
+function findingsOf({ resource, waitsFor, missing }: ImpairedStandby): readonly StatusFinding[] {
   const common = { level: 'warning', about: { resource }, cures: [] } as const;
   const found: StatusFinding[] = [];
-  if (unreachable.length > 0)
-    found.push({
-      ...common,
-      code: 'standby.unreachable',
-      text: `${resource} is stopped on ${listed(unreachable)} after a failed deploy`,
-      cause: 'other nodes could not reach the new release',
-      advice: `install a fixed release, and run: ${sh`systole service deploy ${resource}`}; to start it without a test: ${sh`systole resource clear ${resource} ${unreachable[0] ?? ''}`}`,
-    });
   if (missing.length > 0 && waitsFor.length > 0)
     found.push({
       ...common,

@@ -13,8 +13,9 @@ export const unverifiedTexts: Readonly<Record<UnverifiedReason, string>> = {
   'only-others-reached': 'other nodes have never been able to connect to it there, although they can on another node',
   'floating-only': 'it listens only on the floating address, which cannot be probed on a standby',
   'no-socket': 'it has no socket for the floating address, and has not been seen to open one when the address arrives',
-  'shared-address': 'it does not listen on the floating address, which may be meant for a colocated service',
-  denied: 'it now answers the HTTP requests of another node with a 4xx status, although the local health check passes',
+  'shared-address':
+    'it does not listen on the floating address, where a reverse proxy or a colocated service may serve its clients',
+  denied: 'it now turns away the HTTP requests of another node, although the local health check passes',
   'failed-before': 'it did not answer when it was last probed on this node',
 };
 
@@ -43,7 +44,7 @@ function findingsOf(row: ReachabilityRow): readonly StatusFinding[] {
   const fixes: Partial<Record<UnverifiedReason, string>> = {
     'never-reached': `check the firewall on ${node}`,
     'no-port': 'give it a health check with a URL',
-    denied: `check the access rules of ${service} on ${node}`,
+    denied: `check the access rules of ${service} on ${node}, and the option host= of its health check; then run ${sh`systole resource cleanup ${service}`}`,
   };
   const fix = fixes[row.reason];
   if (fix === undefined) return [];

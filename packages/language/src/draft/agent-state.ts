@@ -16,7 +16,6 @@ import {
   namedResources,
   type Origin,
   volumesOf,
-  withCurrentUnreachableBans,
   withoutTemporaryElements,
 } from '@systole/cib';
 import { drbdResourceOf, isDrbdFence } from '../model/drbd-fence.ts';
@@ -270,9 +269,9 @@ export function rolledBack(live: Configuration, earlier: Configuration, origins:
   const writes = origins.filter(mayWriteAgentState);
   // The service commands write the record of a volume too.
   const hasVolumes = [live, earlier].some((one) => volumesOf(one).length > 0);
-  if (writes.length === 0 && !hasVolumes) return withCurrentUnreachableBans(restorable(earlier, live), live);
+  if (writes.length === 0 && !hasVolumes) return restorable(earlier, live);
   const isWritten = (name: string): boolean =>
     writes.some((origin) => origin.type !== 'attribute' || origin.name === name);
   const { configuration } = replacementOf(live, earlier, (_owner, name) => !isWritten(name));
-  return withCurrentUnreachableBans(configuration, live);
+  return configuration;
 }

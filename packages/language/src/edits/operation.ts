@@ -17,15 +17,13 @@ export interface OperationFacts {
   readonly timeoutMs?: number | undefined;
   /** The configuration is a copy, so no cluster will finish an operation that it records. */
   readonly isCopy?: boolean;
-  /** The clones that the cluster restarts one node at a time. */
-  readonly hotStandbys?: readonly string[] | undefined;
   readonly impairedStandbys?: StatusReport['impairedStandbys'] | undefined;
 }
 
-export type OperationStatus = Pick<StatusReport, 'node' | 'nodes' | 'resources' | 'hotStandbys' | 'impairedStandbys'>;
+export type OperationStatus = Pick<StatusReport, 'node' | 'nodes' | 'resources' | 'impairedStandbys'>;
 
 export const factsOf = (
-  { node, nodes, resources, hotStandbys, impairedStandbys }: OperationStatus,
+  { node, nodes, resources, impairedStandbys }: OperationStatus,
   now: number,
 ): OperationFacts => ({
   now,
@@ -38,7 +36,6 @@ export const factsOf = (
     )
     .map(({ name }) => name),
   resources,
-  hotStandbys,
   impairedStandbys,
 });
 

@@ -3,14 +3,12 @@ import {
   type Constraint,
   type DateExpression,
   INFINITY,
-  isUnreachableBan,
   optionValue,
   resourceMeta,
-  restartId,
   type Rule,
   withPurpose,
 } from '@systole/cib';
-import { sh, SystoleError } from '@systole/kernel';
+import { SystoleError } from '@systole/kernel';
 import type { Draft } from '../draft/draft.ts';
 import type { Item } from '../model/items.ts';
 import { readValue } from '../model/values.ts';
@@ -68,12 +66,6 @@ export function banResource(
   draft.update({ kind: 'constraint', id: constraint.id, value: constraint });
 }
 
-/** An ordinary ban, with a purpose that tells the status and the next deploy why it exists. */
-export function banUnreachable(draft: Draft, id: string, node: string): void {
-  const value = withPurpose(locationOf(findResource(draft, id), node, -INFINITY, {}), 'failed-deploy');
-  draft.update({ kind: 'constraint', id: value.id, value });
-}
-
 /** Removes the constraints created by move and ban, optionally only those for one node. */
 export function clearPlacement(draft: Draft, id: string, node?: string): void {
   findResource(draft, id);
@@ -82,19 +74,7 @@ export function clearPlacement(draft: Draft, id: string, node?: string): void {
   // Other tools put constraints on members, and a member may also be held in place by its group's constraint.
   const own = leftFor(namesWithin(draft, [id]));
   const ids = own.length > 0 ? own : leftFor(containersOf(draft, id));
-  // The end of a move must not start a release that a deploy has rejected.
-  const rejected = node === undefined ? ids.filter((one) => isRejection(draft, one)) : [];
-  for (const ban of rejected) {
-    const command = sh`systole resource clear ${id} ${nodeOf(draft, ban) ?? ''}`;
-    draft.remark(`kept the ban ${ban} of a failed deploy; to remove it without a test, run: ${command}`);
-  }
-  const cleared = ids.filter((one) => !rejected.includes(one));
-  if (cleared.length > 0) draft.remove(cleared);
-}
-
-function isRejection(draft: Draft, id: string): boolean {
-  const item = draft.find(id);
-  return item?.kind === 'constraint' && isUnreachableBan(item.value);
+  if (ids.length > 0) draft.remove(ids);
 }
 
 /**
@@ -182,10 +162,6 @@ function locationOf(
   };
   return { ...location, rules: [rule] };
 }
-
-/** The ban that stops one instance for a restart. It has an id of its own, so that it replaces no ban of the operator. */
-export const restartBan = (item: Item, node: string, placement: Placement): Constraint =>
-  locationOf(item, node, -INFINITY, placement, restartId(item.id, node));
 
 /** True before `until`, a Unix time in milliseconds. */
 export const beforeTime = (id: string, until: number): DateExpression => ({

@@ -1,6 +1,6 @@
 /**
  * Begins restarts and relocations, which the cluster then finishes (`pending-operations.ts` in `cib`). What they add
- * also expires, so that no service stays stopped in a partition that has no quorum and cannot remove it.
+ * also expires, because a partition without quorum cannot remove it.
  */
 import {
   type AttributeSet,
@@ -9,6 +9,7 @@ import {
   formatRestartRequest,
   INFINITY,
   type OperationRecord,
+  parseBoolean,
   pendingCallOf,
   relocateId,
   resourceIdOf,
@@ -23,9 +24,9 @@ import { type Item, isResource } from '../model/items.ts';
 import { readValue, setsOf, withSets } from '../model/values.ts';
 import { findResource, namesWithin, rowsNamed, untagged } from './find.ts';
 import type { OperationFacts } from './operation.ts';
-import { beforeTime, restartBan } from './placement.ts';
+import { beforeTime } from './placement.ts';
 
-/** The time that the stop phase of a restart, or a relocation, may take unless the operator allows more. */
+/** The time that a restart or a relocation may take unless the operator allows more. */
 export const operationTimeoutMs = 600_000;
 
 type Status = Cib['status'];
@@ -33,9 +34,8 @@ type Facts = Pick<OperationFacts, 'now' | 'timeoutMs' | 'impairedStandbys'>;
 
 const expiryOf = ({ now, timeoutMs = 0 }: Facts): number => now + Math.max(timeoutMs, operationTimeoutMs);
 
-interface RestartFacts extends Facts, Pick<OperationFacts, 'resources' | 'unavailableNodes' | 'hotStandbys'> {
-  /** Needed for a rolling restart. */
-  readonly status?: Status;
+interface RestartFacts extends Facts, Pick<OperationFacts, 'resources' | 'unavailableNodes'> {
+  readonly status: Status;
   readonly isForced?: boolean;
 }
 
@@ -52,8 +52,11 @@ function needStartable(draft: Draft, id: string, { impairedStandbys = [] }: Fact
       throw cannotStartAgain(id, waitsFor);
 }
 
-/** Stops the resources on all nodes. They start again when all of them have stopped. A hot standby rolls instead. */
-export function restartResources(draft: Draft, given: readonly string[], facts: RestartFacts): void {
+/**
+ * Asks the policy engine to restart the resources or, with `node`, their instances there. It restarts a plain clone one node at a time,
+ * and anything else in place.
+ */
+export function restartResources(draft: Draft, given: readonly string[], facts: RestartFacts, node?: string): void {
   const ids = untagged(draft, given);
   const [first = ''] = ids;
   for (const id of ids) {
@@ -63,42 +66,57 @@ export function restartResources(draft: Draft, given: readonly string[], facts: 
   if (!ids.some((id) => rowsNamed(facts.resources, id).some(({ nodes }) => nodes.length > 0)))
     throw new SystoleError('refused', `${given.join(', ')} is not running; to find out why: systole explain ${first}`);
   for (const id of ids) needStartable(draft, id, facts);
-  const stopping = ids.filter((id) => !rollsInstead(draft, id, facts));
-  const [batch = ''] = stopping;
-  for (const id of namesWithin(draft, stopping)) {
-    const item = findResource(draft, id);
-    if (stopping.includes(id) || mayOverride(item, 'target-role'))
-      override(draft, item, expiring(restartId(id), batch, 'target-role', 'Stopped', expiryOf(facts)));
-  }
+  for (const id of ids) requestRestart(draft, [id], requestFor(draft, id, facts, node), facts);
 }
 
 /**
- * Returns false unless the resource is, or is part of, a clone that rolls. A single available instance restarts in place,
- * unless others have failed: they are tried first, because it would most likely fail in the same way.
+ * The failed instances of a plain clone are tried first, because the others would most likely fail in the same way. Any other resource
+ * keeps its failures, so that the restart does not make it fail back.
  */
-function rollsInstead(draft: Draft, id: string, facts: RestartFacts): boolean {
-  const { status, resources, unavailableNodes = [], hotStandbys = [], isForced } = facts;
-  const clone = hotStandbys.find((one) => namesWithin(draft, [one]).includes(id));
-  if (status === undefined || clone === undefined) return false;
-  const failures = recordsOf(status, namesWithin(draft, [clone])).filter(({ record }) => isFailure(record));
-  const running = rowsNamed(resources, id).flatMap(({ nodes }) => nodes);
-  const nodes = new Set([...running, ...failures.map(({ node }) => node)]);
-  if (nodes.difference(new Set(unavailableNodes)).size < 2) return false;
-  requestRoll(draft, id, { calls: callsOf(status, namesWithin(draft, [id])), isForced }, facts);
-  return true;
+function requestFor(draft: Draft, id: string, facts: RestartFacts, only: string | undefined): RestartRequest {
+  const { status, unavailableNodes = [], isForced } = facts;
+  const top = outermost(draft, findResource(draft, id));
+  const names = namesWithin(draft, [id]);
+  // The containers, addresses and connections of a bundle are named after it.
+  const isPart = (resource: string): boolean =>
+    names.includes(resource) ||
+    (top.id === id && top.kind === 'bundle' && resource.startsWith(`${id}-`) && !draft.find(resource));
+  const records = recordsOf(status, isPart).filter(({ node }) => (only ?? node) === node);
+  const nodes = [...new Set(runningIn(status, isPart).map(({ node }) => node))].filter(
+    (node) => (only ?? node) === node,
+  );
+  if (top.kind !== 'clone' || parseBoolean(readValue(top, 'meta', 'promotable') ?? '') === true) {
+    const starts = records.filter(
+      ({ node, record }) =>
+        record.callId < 0 || (nodes.includes(node) && record.intervalMs === 0 && !isFailure(record)),
+    );
+    return { calls: callsIn(starts), nodes };
+  }
+  const siblings = namesWithin(draft, [top.id]);
+  const failed = recordsOf(status, (one) => siblings.includes(one)).filter(({ record }) => isFailure(record));
+  const available = new Set([...nodes, ...failed.map(({ node }) => node)]).difference(new Set(unavailableNodes));
+  return { calls: callsIn(records), nodes, isForced, isSole: only !== undefined || available.size < 2 };
 }
 
-/** Asks the policy engine for a rolling restart of a hot standby, or of a part of one. Repeating a request restarts nothing twice. */
-export function requestRoll(draft: Draft, id: string, request: RestartRequest, facts: Facts): void {
-  const value = formatRestartRequest(request);
-  for (const item of namesWithin(draft, [id]).map((name) => findResource(draft, name)))
-    if (item.kind === 'primitive')
-      override(draft, item, expiring(restartId(item.id), id, restartRequestName, value, expiryOf(facts)));
+function outermost(draft: Draft, item: Item): Item {
+  const outer = draft.containerOf(item.id);
+  return outer === undefined ? item : outermost(draft, outer);
 }
 
-/** The starts and failures of these primitives so far. */
-export function callsOf(status: Status, ids: readonly string[]): readonly string[] {
-  const calls = recordsOf(status, ids)
+/** Repeating a request restarts nothing twice. */
+export function requestRestart(draft: Draft, ids: readonly string[], request: RestartRequest, facts: Facts): void {
+  const [value, [batch = '']] = [formatRestartRequest(request), ids];
+  for (const item of namesWithin(draft, ids).map((name) => findResource(draft, name)))
+    if (item.kind === 'primitive' || item.kind === 'bundle')
+      override(draft, item, expiring(restartId(item.id), batch, restartRequestName, value, expiryOf(facts)));
+}
+
+/** The starts and failures of these primitives so far, on all nodes or on the given ones. */
+export const callsOf = (status: Status, ids: readonly string[], nodes?: readonly string[]): readonly string[] =>
+  callsIn(recordsOf(status, (id) => ids.includes(id)).filter(({ node }) => nodes?.includes(node) !== false));
+
+function callsIn(records: ReturnType<typeof recordsOf>): readonly string[] {
+  const calls = records
     .filter(({ record }) => record.intervalMs === 0 || isFailure(record))
     .flatMap(({ node, record }) => {
       if (record.callId >= 0) return callOf(node, record);
@@ -107,29 +125,16 @@ export function callsOf(status: Status, ids: readonly string[]): readonly string
   return [...new Set(calls)];
 }
 
-const recordsOf = ({ nodes }: Status, ids: readonly string[]) =>
+const recordsOf = ({ nodes }: Status, isPart: (id: string) => boolean) =>
   nodes.flatMap(({ id: nodeId, name: node = nodeId, history }) =>
     history
-      .filter((one) => ids.includes(resourceIdOf(one.id)))
+      .filter((one) => isPart(resourceIdOf(one.id)))
       .flatMap(({ operations }) => operations.map((record) => ({ node, record }))),
   );
 
 const isFailure = ({ id }: OperationRecord): boolean => id.endsWith('_last_failure_0');
 
-/** Stops the instance of a clone or bundle on one node or, with the role `Promoted`, only demotes it. */
-export function restartInstance(
-  draft: Draft,
-  id: string,
-  node: string,
-  role: 'Started' | 'Promoted',
-  facts: Facts,
-): void {
-  needStartable(draft, id, facts);
-  const value = restartBan(findResource(draft, id), node, { role, until: expiryOf(facts) });
-  draft.update({ kind: 'constraint', id: value.id, value });
-}
-
-/** Ends the stop phase of any restart of these resources. */
+/** Withdraws any request to restart these resources. */
 export function endRestarts(draft: Draft, ids: readonly string[]): void {
   for (const id of namesWithin(draft, ids)) {
     const item = findResource(draft, id);
@@ -144,21 +149,23 @@ export function notRestarted(
   after: Status,
   ids: readonly string[],
 ): readonly { readonly id: string; readonly node: string }[] {
-  const running = ({ nodes }: Status) =>
-    nodes.flatMap(({ id: nodeId, name: node = nodeId, history }) =>
-      history.flatMap(({ id, operations }) => {
-        const once = ids.includes(resourceIdOf(id))
-          ? operations.filter(({ intervalMs, operation }) => intervalMs === 0 && operation !== 'notify')
-          : [];
-        const last = once.toSorted((a, b) => a.callId - b.callId).at(-1);
-        // A probe returns 8 for the promoted role.
-        const isRunning = last !== undefined && last.operation !== 'stop' && [0, 8].includes(last.exitCode);
-        return isRunning ? [{ id, node, key: `${node} ${id} ${last.callId} ${last.transitionKey}` }] : [];
-      }),
-    );
-  const earlier = new Set(running(before).map(({ key }) => key));
-  return running(after).filter(({ key }) => earlier.has(key));
+  const isPart = (id: string): boolean => ids.includes(id);
+  const earlier = new Set(runningIn(before, isPart).map(({ key }) => key));
+  return runningIn(after, isPart).filter(({ key }) => earlier.has(key));
 }
+
+const runningIn = ({ nodes }: Status, isPart: (id: string) => boolean) =>
+  nodes.flatMap(({ id: nodeId, name: node = nodeId, history }) =>
+    history.flatMap(({ id, operations }) => {
+      const once = isPart(resourceIdOf(id))
+        ? operations.filter(({ intervalMs, operation }) => intervalMs === 0 && operation !== 'notify')
+        : [];
+      const last = once.toSorted((a, b) => a.callId - b.callId).at(-1);
+      // A probe returns 8 for the promoted role.
+      const isRunning = last !== undefined && last.operation !== 'stop' && [0, 8].includes(last.exitCode);
+      return isRunning ? [{ id, node, key: `${node} ${id} ${last.callId} ${last.transitionKey}` }] : [];
+    }),
+  );
 
 /** Suspends all stickiness, so that resources move to their preferred nodes. */
 export function relocateResources(draft: Draft, facts: Facts): void {

@@ -15,7 +15,6 @@ import { disableUnit } from '../units/unit-links.ts';
 import { composeSurveyMs, installation, unitsOfService } from './installation.ts';
 import { PortProbe } from './port-probe.ts';
 import { SlowReplies } from './slow-replies.ts';
-import type { SocketFinder } from './socket-finder.ts';
 
 /** Quick work is finished in the same reply. The member that asks waits 8 s, much of which a busy node needs to start processes. */
 const replyWithinMs = 1500;
@@ -41,14 +40,12 @@ export class ServiceSurveyor {
   readonly databases = new SlowReplies<object>({ waitMs: replyWithinMs, replayMs: storageKeptMs });
   readonly #self: string;
   readonly #places: AgentPlaces;
-  readonly #sockets: Pick<SocketFinder, 'socketsOf'> | undefined;
   /** The last order for each service name. Orders for one service run in sequence. */
   readonly #jobs = new Map<string, Job>();
   readonly #probe = new PortProbe();
   readonly #inspections = new SlowReplies<ServiceSurvey>({ waitMs: replyWithinMs, firstWaitMs: inspectionWaitMs });
 
-  constructor(self: string, places: AgentPlaces, sockets?: Pick<SocketFinder, 'socketsOf'>) {
-    this.#sockets = sockets;
+  constructor(self: string, places: AgentPlaces) {
     this.#self = self;
     this.#places = places;
   }
@@ -68,9 +65,8 @@ export class ServiceSurveyor {
     const { isBusy = false, problem: actionProblem } = job ?? {};
     // Only a full inspection may outlast the query.
     const unitTimeoutMs = isFull === true ? inspectionMs : programMs;
-    const [listeners, sockets, checkProblem, connections, found] = await Promise.all([
-      listenersOf(isFull === true || connect !== undefined ? request.unit : undefined, unitTimeoutMs),
-      connect && this.#sockets?.socketsOf(name),
+    const [listeners, checkProblem, connections, found] = await Promise.all([
+      listenersOf(isFull === true ? request.unit : undefined, unitTimeoutMs),
       url && this.#checkProblem(url),
       connect && tryConnections(connect),
       isFull === true
@@ -80,7 +76,7 @@ export class ServiceSurveyor {
     return {
       isBusy,
       listeners,
-      ...defined({ sockets, actionProblem, checkProblem, connections, installation: found }),
+      ...defined({ actionProblem, checkProblem, connections, installation: found }),
     };
   }
 

@@ -21,6 +21,8 @@ const chunkBytes = 16_384;
 
 interface OwnedSocket extends ServiceSocket {
   readonly pids: readonly number[];
+  /** It belongs to SSH or Systole, which every node has. */
+  readonly isAdministrative?: true;
 }
 
 /** Reads the output of `ss -Hlntup`. */
@@ -31,6 +33,7 @@ export const parseSockets = (output: string): readonly OwnedSocket[] =>
       address,
       port: Number(port),
       pids: [...rest.matchAll(/\bpid=(\d+)/g)].map(([, pid]) => Number(pid)),
+      ...((port === '22' || /\("(?:sshd|systole)/.test(rest)) && { isAdministrative: true as const }),
     }))
     .filter(({ protocol, port }) => protocol === 'tcp' || port <= fixedPortMax);
 
@@ -67,6 +70,12 @@ interface Scan {
   units?: Promise<Units>;
 }
 
+const listSockets = (scan: Scan): NonNullable<Scan['sockets']> =>
+  (scan.sockets ??= runFile('ss', ['-Hlntup'], { timeout: inspectionMs }).then(
+    ({ stdout }) => parseSockets(stdout),
+    ignoreCodes('ENOENT'),
+  ));
+
 interface SocketFinderParts {
   readonly cib: () => Cib;
   readonly now: () => number;
@@ -99,6 +108,20 @@ export class SocketFinder {
     }
   }
 
+  /** The TCP sockets of the programs that are not known to belong to the service. @throws if a program that it needs fails. */
+  async socketsBeside(name: string): Promise<readonly ServiceSocket[]> {
+    const own = new Set((await this.socketsOf(name))?.map((one) => JSON.stringify(one)));
+    const scan = this.#scan ?? (await this.#currentScan());
+    const all = await listSockets(scan).catch((error: unknown) => {
+      this.#scan = undefined;
+      throw error;
+    });
+    return (all ?? [])
+      .filter(({ protocol, isAdministrative }) => protocol === 'tcp' && isAdministrative !== true)
+      .map(({ protocol, address, port }) => ({ protocol, address, port }))
+      .filter((one) => !own.has(JSON.stringify(one)));
+  }
+
   async #currentScan(): Promise<Scan> {
     const inodes = (await Promise.all(['tcp', 'tcp6', 'udp', 'udp6'].map(listeningInodes))).flat().toSorted().join();
     const [now, { resources }] = [this.#parts.now(), this.#parts.cib().configuration];
@@ -119,11 +142,7 @@ export class SocketFinder {
       if (pids.length === 0) return undefined;
       for (const pid of pids) owners.add(pid);
     }
-    scan.sockets ??= runFile('ss', ['-Hlntup'], { timeout: inspectionMs }).then(
-      ({ stdout }) => parseSockets(stdout),
-      ignoreCodes('ENOENT'),
-    );
-    return (await scan.sockets)
+    return (await listSockets(scan))
       ?.filter(({ pids }) => pids.some((pid) => owners.has(pid)))
       .map(({ protocol, address, port }) => ({ protocol, address, port }));
   }

@@ -14,12 +14,14 @@ export interface ProbeTarget {
 /** `rejected`: the health check got a server error. `error`: the observer could not try, for example for lack of a route. */
 export type ProbeFailure = 'refused' | 'timeout' | 'unreachable' | 'rejected' | 'error';
 
-/** `open`: only the connection was tested. `passed`: so was the health check. `denied`: the server withholds that from this client. */
+/** `open`: only the connection was tested. `passed`: so was the health check. `denied`: the server turns this client's request away. */
 export type ProbeOutcome = 'open' | 'passed' | 'denied' | ProbeFailure;
 
 export interface SocketReading {
   /** The service's own sockets. Absent if the processes of any of its servers cannot be identified. */
   readonly sockets?: readonly ServiceSocket[];
+  /** The TCP sockets of other programs, except SSH and Systole. One of them may pass clients on to the service. */
+  readonly otherSockets?: readonly ServiceSocket[];
   /** The addresses on this machine's interfaces. */
   readonly addresses: readonly string[];
   /** The address at which the other members probe this one. */

@@ -1,6 +1,7 @@
 /** Probes the instances of one service in rounds, and confirms each failure before it reports it. */
 import { defined } from '@systole/kernel';
 import type { ProbeOutcome, ProbeTarget } from './contract.ts';
+import { Denials } from './denials.ts';
 import { Pacer } from './pacer.ts';
 import type { ProbedService } from './probed-services.ts';
 import {
@@ -15,8 +16,6 @@ import { confirmations, nextAttemptAt, probeIntervalMs } from './timing.ts';
 
 /** Bounds the published report, however often addresses and ports change. */
 const knownMax = 200;
-/** Rare enough not to flood an error log, or to get this node banned. */
-const deniedRetryMs = 300_000;
 
 /** One target, for as long as its instance's request stays the same. */
 interface Watch {
@@ -32,15 +31,16 @@ interface Watch {
   triedAt: number;
   /** When the latest successful round began. */
   reachedAt: number;
-  /** Until then, only the connection is tested: the server does not let this node pass its check, and might log every attempt. */
-  checkAt: number;
-  isDenied?: boolean;
 }
 
 interface Destination {
   readonly pacer: Pacer;
   /** The listeners whose latest attempt has failed, each with its consecutive failures. */
   failing: ReadonlyMap<string, number>;
+  /** The ports on which the node has ever answered. */
+  readonly opened: Set<number>;
+  /** The endpoints that have never answered there, each with its failures. They outlast a restart of the instance. */
+  readonly closed: Map<string, number>;
 }
 
 const isSuccess = (outcome: ProbeOutcome): boolean => outcome === 'open' || outcome === 'passed';
@@ -50,6 +50,7 @@ export class Observer {
   #watches: ReadonlyMap<string, Watch> = new Map();
   /** The endpoints that were reached, oldest first, each with the health check that has passed there. */
   readonly #known = new Map<string, string | undefined>();
+  readonly #denials = new Denials();
   #round: { readonly id: number; readonly watches: readonly Watch[] } | undefined;
   #beganAt = -Infinity;
   #dueAt = Infinity;
@@ -74,7 +75,7 @@ export class Observer {
           result === 'reached' && failures > 0 && hasLoss ? 'doubtful' : result,
         ]),
       ),
-      ...(watches.some(({ isDenied }) => isDenied === true) && { isDenied: true }),
+      ...(watches.some(({ target }) => this.#denials.isNew(target)) && { isDenied: true }),
     });
     const byNode = Map.groupBy(
       all.filter(({ result }) => result !== undefined),
@@ -115,7 +116,9 @@ export class Observer {
         const check = runsCheck ? service.ports.find((one) => one.port === port)?.check : undefined;
         const target = { node, port, ...defined({ address, check }) };
         const key = JSON.stringify([serial, target]);
-        const untried = { failures: 0, triedAt: -Infinity, reachedAt: -Infinity, checkAt: -Infinity };
+        // One attempt is enough to show that a closed path is still closed.
+        const failures = Math.min(this.#destination(node).closed.get(endpointOf(target)) ?? 0, confirmations - 1);
+        const untried = { failures, triedAt: -Infinity, reachedAt: -Infinity };
         const watch = this.#watches.get(key) ?? {
           target,
           serial,
@@ -134,7 +137,7 @@ export class Observer {
           floating.length === 0 ||
           !this.#known.has(endpointOf({ node, port })) ||
           atFloating.some((one) => this.#isNeverReached(one));
-        if (service.isHotStandby && needsOwn) add(port);
+        if (service.hasStandbys && needsOwn) add(port);
       }
     }
     this.#watches = watches;
@@ -142,6 +145,10 @@ export class Observer {
 
   #isNeverReached({ target, result }: Watch): boolean {
     return isFailure(result) && !this.#known.has(endpointOf(target));
+  }
+
+  forgetDenials(): void {
+    this.#denials.clear();
   }
 
   /** Makes a round due, unless one for all nodes has begun since that time. */
@@ -165,9 +172,9 @@ export class Observer {
     this.#dueAt = watches.length > 0 ? Infinity : this.#regularAt;
     this.#round = watches.length > 0 ? { id, watches } : undefined;
     for (const watch of watches) watch.triedAt = now;
-    return watches.map(({ target, checkAt }) => {
+    return watches.map(({ target }) => {
       const { check: _check, ...connection } = target;
-      return now < checkAt ? connection : target;
+      return this.#denials.mayRequest(target, now) ? target : connection;
     });
   }
 
@@ -181,7 +188,12 @@ export class Observer {
   }
 
   #destination(node: string): Destination {
-    const destination = this.#destinations.get(node) ?? { pacer: new Pacer(), failing: new Map() };
+    const destination = this.#destinations.get(node) ?? {
+      pacer: new Pacer(),
+      failing: new Map(),
+      opened: new Set(),
+      closed: new Map(),
+    };
     this.#destinations.set(node, destination);
     return destination;
   }
@@ -203,16 +215,19 @@ export class Observer {
   #interpret(watch: Watch, outcome: ProbeOutcome): ProbeOutcome {
     const hasPassed = this.#known.get(endpointOf(watch.target)) === watch.target.check;
     const isPrivate = outcome === 'denied' || (outcome === 'rejected' && !hasPassed);
-    if (isPrivate) watch.checkAt = hasPassed ? watch.triedAt + deniedRetryMs : Infinity;
-    if (isPrivate || outcome === 'passed') watch.isDenied = isPrivate && hasPassed;
+    if (isPrivate) this.#denials.add(watch.target, hasPassed, watch.triedAt);
+    if (outcome === 'passed') this.#denials.delete(watch.target);
     return isPrivate ? 'open' : outcome;
   }
 
   #endAt(node: string, attempts: readonly { watch: Watch; outcome: ProbeOutcome }[], now: number): void {
     const destination = this.#destination(node);
-    const { pacer, failing } = destination;
+    const { pacer, failing, opened } = destination;
     const failed = attempts.flatMap(({ watch, outcome }) => (isSuccess(outcome) || outcome === 'error' ? [] : watch));
-    const fresh = failed.filter(({ failures, listener }) => failures === 0 && !failing.has(listener));
+    // A rate limit can only close a path that has been open.
+    const fresh = failed.filter(
+      ({ failures, listener, target }) => failures === 0 && !failing.has(listener) && opened.has(target.port),
+    );
     if (fresh.some(({ isControl }) => !isControl)) {
       if (!pacer.failed()) return this.#pause(node);
     } else if (fresh.length === 0 && attempts.some(({ outcome }) => isSuccess(outcome))) pacer.succeeded(now);
@@ -232,15 +247,19 @@ export class Observer {
   }
 
   #record(watch: Watch, outcome: ProbeOutcome): void {
+    const endpoint = endpointOf(watch.target);
+    const { opened, closed } = this.#destination(watch.target.node);
     if (outcome !== 'open' && outcome !== 'passed' && outcome !== 'denied') {
       watch.failures += 1;
+      if (outcome !== 'error' && !this.#known.has(endpoint)) closed.set(endpoint, watch.failures);
       if (watch.failures >= confirmations) watch.result = outcome;
       return;
     }
     watch.result = 'reached';
     watch.failures = 0;
     watch.reachedAt = watch.triedAt;
-    const endpoint = endpointOf(watch.target);
+    opened.add(watch.target.port);
+    closed.delete(endpoint);
     this.#known.set(endpoint, outcome === 'passed' ? watch.target.check : this.#known.get(endpoint));
     const [oldest = ''] = this.#known.keys();
     if (this.#known.size > knownMax) this.#known.delete(oldest);

@@ -35,6 +35,15 @@ function bindingsByPort(all: readonly ServiceSocket[], { addresses }: ProbedServ
   return new Map(entries);
 }
 
+/** If the processes are unknown, as those of a container are, whatever listens on a configured port belongs to the service. */
+function withConfiguredPorts(reading: SocketReading, { ports }: ProbedService): SocketReading {
+  if (reading.sockets !== undefined) return reading;
+  const { own: sockets, other: otherSockets = [] } = Object.groupBy(reading.otherSockets ?? [], ({ port }) =>
+    ports.some((one) => one.port === port) ? 'own' : 'other',
+  );
+  return sockets === undefined ? reading : { ...reading, sockets, otherSockets };
+}
+
 export class OwnSockets {
   #byPort: ReadonlyMap<string, PortBinding> = new Map();
   #reading: SocketReading | undefined;
@@ -111,6 +120,26 @@ export class OwnSockets {
     })?.[1];
   }
 
+  /** A port that is still open, but no longer answers on one of these addresses as it did `before`. */
+  moved(before: ServedPorts, addresses: readonly string[]): PortBinding | undefined {
+    return this.#byPort
+      .entries()
+      .find(
+        ([key, { address, binding }]) => addresses.includes(address) && key in before && !isListening(binding),
+      )?.[1];
+  }
+
+  /** Whether the service has sockets, of which none answers on the address. */
+  ignores(address: string): boolean {
+    const { sockets = [] } = this.#reading ?? {};
+    return sockets.length > 0 && !answersOn(sockets, address);
+  }
+
+  /** Whether another program, such as a reverse proxy, accepts connections to the address. */
+  isShared(address: string): boolean {
+    return answersOn(this.#reading?.otherSockets ?? [], address);
+  }
+
   /** Whether any run on this node has had a socket for the floating address. */
   get hasListened(): boolean {
     return this.#hasListened;
@@ -147,8 +176,9 @@ export class OwnSockets {
     this.#pending = id;
   }
 
-  end(id: number, reading: SocketReading, service: ProbedService, now: number): void {
+  end(id: number, given: SocketReading, service: ProbedService, now: number): void {
     if (id !== this.#pending) return;
+    const reading = withConfiguredPorts(given, service);
     this.#pending = undefined;
     this.#reading = reading;
     this.#readAt = now;

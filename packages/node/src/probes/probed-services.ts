@@ -1,26 +1,37 @@
 /** Finds the services that are probed, and what runs of them on one node. */
 import {
   allPrimitives,
+  type Cib,
   type Configuration,
   declaresHotStandby,
+  failsClients,
   healthOf,
   isServiceManaged,
+  metaAttribute,
   namedResources,
   type OperationRecord,
+  pendingOperations,
   portChecks,
   type Primitive,
+  reachabilityIn,
   type Resource,
   resourcesWithin,
   serviceFlags,
   type ServiceParts,
   servicesOfConfiguration,
+  servicesUnderTest,
   unconditionalValues,
 } from '@systole/cib';
 import { isPending, lastFailureId, newestOf } from '@systole/crm';
 
 export interface ProbedService {
   readonly name: string;
-  readonly isHotStandby: boolean;
+  /** Its instances are also probed on the nodes that have no floating address. */
+  readonly hasStandbys: boolean;
+  /** A procedure has asked for verdicts. */
+  readonly isUnderTest?: boolean;
+  /** The periodic probes would not cover all of its instances. */
+  readonly isOnDemand?: boolean;
   /** False during maintenance, when an operator may stop it without being paged. */
   readonly isManaged: boolean;
   readonly servers: readonly string[];
@@ -51,8 +62,24 @@ function companionsIn({ constraints }: Configuration, services: readonly Service
   return new Set(colocated.filter((ids) => ids.some((id) => withoutAddress.has(id))).flat());
 }
 
-/** The services with a server and a floating address, unless `client-probes` is off. */
-export function probedServices(configuration: Configuration): readonly ProbedService[] {
+/** The names of the services that are probed on every node where they run, whatever their configuration says. */
+export interface Demand {
+  readonly underTest: readonly string[];
+  /** A procedure has left one of their instances unreachable, which the floating address must keep avoiding. */
+  readonly failing: readonly string[];
+}
+
+export const demandIn = (cib: Cib): Demand => ({
+  underTest: servicesUnderTest(cib),
+  failing: reachabilityIn(cib).flatMap((one) => (one.isOnDemand === true && failsClients(one) ? one.service : [])),
+});
+
+/** The services with a server and a floating address, unless `client-probes` is off and nothing demands a verdict. */
+export function probedServices(
+  configuration: Configuration,
+  { underTest, failing }: Demand = { underTest: [], failing: [] },
+): readonly ProbedService[] {
+  const restarting = pendingOperations(configuration).flatMap((one) => (one.kind === 'restart' ? one.resources : []));
   const byId = new Map(configuration.resources.flatMap(resourcesWithin).map((one) => [one.id, one]));
   const cloned = new Set(allPrimitives(configuration.resources.filter(isClone)).map(({ id }) => id));
   const services = servicesOfConfiguration(configuration);
@@ -62,13 +89,24 @@ export function probedServices(configuration: Configuration): readonly ProbedSer
     // A cloned address is on every node, so a probe would not leave the observer.
     const addresses = service.addresses.filter(({ id }) => !cloned.has(id));
     if (addresses.length === 0 || servers.length === 0) return [];
-    if (serviceFlags(configuration, service, 'client-probes').includes(false)) return [];
+    const isPeriodic = !serviceFlags(configuration, service, 'client-probes').includes(false);
+    const isUnderTest = underTest.includes(name);
+    const isDemanded = isUnderTest || failing.includes(name);
+    if (!isPeriodic && !isDemanded) return [];
     const meta = unconditionalValues(byId.get(name)?.meta ?? []);
+    const isHotStandby = service.isCloned && declaresHotStandby(meta);
+    // The policy engine tests each instance of an ordinary clone that it rolls.
+    const isRolled =
+      service.isCloned &&
+      !metaAttribute(meta, 'promotable') &&
+      (isDemanded || servers.some((id) => restarting.includes(id)));
     const checks = portChecks(configuration, service);
     const primitives = allPrimitives(servers.flatMap((id) => byId.get(id) ?? []));
     return {
       name,
-      isHotStandby: service.isCloned && declaresHotStandby(meta),
+      hasStandbys: isHotStandby || isRolled,
+      isUnderTest,
+      isOnDemand: !isPeriodic || (isRolled && !isHotStandby),
       isManaged: isServiceManaged(configuration, service),
       servers,
       addresses,

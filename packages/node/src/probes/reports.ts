@@ -34,7 +34,7 @@ export interface Observation {
   readonly serial: string;
   /** By endpoint. */
   readonly results: Readonly<Record<string, ProbeResult>>;
-  /** An HTTP check that used to pass now gets a 4xx status. Its endpoint still counts as reached. */
+  /** An HTTP check that used to pass is now turned away. Its endpoint still counts as reached. */
   readonly isDenied?: true;
 }
 

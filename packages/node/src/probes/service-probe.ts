@@ -9,6 +9,7 @@ import {
   type ServiceSocket,
   type Unreachable,
   type UnverifiedReason,
+  type VerdictScope,
 } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import type { ProbeEffect, ProbeInput, ProbeTarget } from './contract.ts';
@@ -48,6 +49,13 @@ export interface ProbeSituation {
   readonly others: Reports;
 }
 
+/** The state in which a procedure has found the service. */
+interface Baseline {
+  readonly addresses: readonly string[];
+  /** Absent until the node with the floating address has read its sockets. */
+  readonly served?: ServedPorts;
+}
+
 const unverified = (reason: UnverifiedReason): Reachability => ({ state: 'unverified', reason });
 
 export class ServiceProbe {
@@ -76,6 +84,7 @@ export class ServiceProbe {
   /** The latest run that has had an address. */
   #heldIn: number | undefined;
   #isRetesting = false;
+  #baseline: Baseline | undefined;
   /** A firewall rule outlasts the instance, and without a hot standby nothing is left to probe. */
   #failedBefore: ReachabilityVerdict | undefined;
 
@@ -119,6 +128,7 @@ export class ServiceProbe {
       situation,
       requests.map(([, request]) => request),
     );
+    this.#followTest(service);
     // A node that is alone has nobody to be a control for.
     const observes = isObserver && requests.some(([node]) => node !== self);
     this.#observer.watch(service, self, new Map(observes ? requests : []));
@@ -130,12 +140,17 @@ export class ServiceProbe {
   /** A reload may change the sockets without a new start. The verdict stays until there is a new one. */
   retest(): void {
     this.#placement = '';
-    this.release();
+    this.#release();
     this.#isRetesting = true;
   }
 
+  cleanUp(): void {
+    this.#release();
+    this.#observer.forgetDenials();
+  }
+
   /** Discards what counts against this node only because it has failed as the holder. */
-  release(): void {
+  #release(): void {
     this.#holdDown = undefined;
     this.#unbound = undefined;
     this.#failedBefore = undefined;
@@ -149,6 +164,14 @@ export class ServiceProbe {
       const kept = Object.entries(this.#servedAsStandby).filter(([key]) => key in this.#servedByHolder);
       this.#servedAsStandby = { ...Object.fromEntries(kept), ...this.#own.served };
     }
+  }
+
+  #followTest({ isUnderTest, addresses }: ProbedService): void {
+    const configured = addresses.map(({ ip }) => ip);
+    const served = Object.keys(this.#servedByHolder).length > 0 ? this.#servedByHolder : undefined;
+    if (isUnderTest !== true) this.#baseline = undefined;
+    else if (this.#baseline?.served === undefined)
+      this.#baseline = { addresses: this.#baseline?.addresses ?? configured, ...defined({ served }) };
   }
 
   #dueEffects(service: string, node: string, now: number): readonly ProbeEffect[] {
@@ -168,7 +191,7 @@ export class ServiceProbe {
 
   /** Nothing that was observed applies any longer once the instance restarts, or an address comes or goes. */
   #follow({ service, callId, addresses }: ProbeSituation): void {
-    const isJudged = callId !== undefined && (service.isHotStandby || addresses.length > 0);
+    const isJudged = callId !== undefined && (service.hasStandbys || addresses.length > 0);
     const placement = isJudged ? [callId, ...addresses].join(' ') : '';
     if (placement === this.#placement) return;
     this.#placement = placement;
@@ -190,7 +213,7 @@ export class ServiceProbe {
     const { isRead, binding } = this.#own;
     const ports = addresses.length > 0 ? this.#own.ports : this.#own.standbyPorts(service);
     const before = this.#request;
-    if (!isRead || (addresses.length === 0 && !service.isHotStandby)) {
+    if (!isRead || (addresses.length === 0 && !service.hasStandbys)) {
       this.#request = undefined;
       if (isRead) this.#verdict = undefined;
       return;
@@ -198,7 +221,7 @@ export class ServiceProbe {
     const isSame = before?.addresses.join() === addresses.join() && before.ports.join() === ports.join();
     if (!isSame) this.#requestedAt = now;
     const serial = isSame ? before.serial : String(this.#nextId());
-    const served = service.isHotStandby && addresses.length > 0 ? this.#own.served : undefined;
+    const served = addresses.length > 0 ? this.#own.served : undefined;
     this.#request = { serial, callId, addresses, ports, ...defined({ binding, served }) };
   }
 
@@ -210,7 +233,13 @@ export class ServiceProbe {
     this.#followBinding(request);
     const found =
       request.addresses.length > 0
-        ? this.#judgeHolder(situation, request, reports, now)
+        ? this.#comparedWithBaseline(
+            this.#judgeHolder(situation, request, reports, now),
+            situation,
+            request,
+            reports,
+            now,
+          )
         : this.#judgeStandby(situation, request, reports, now);
     // A port may have stopped answering because it was closed or rebound on purpose, which only a new reading shows.
     const isNewFailure = found.state === 'unreachable' && this.#verdict?.state === 'reachable';
@@ -218,7 +247,50 @@ export class ServiceProbe {
     if (this.#failedAt !== undefined && !this.#own.refresh(this.#failedAt)) return;
     const isPending = found.state === 'unverified' && found.reason === 'pending';
     this.#isRetesting &&= isPending;
-    if (!isPending || this.#verdict === undefined) this.#verdict = { ...found, callId };
+    if (isPending && this.#verdict !== undefined) return;
+    const scope = this.#baseline && this.#scopeOf(situation.self, request, reports);
+    this.#verdict = {
+      ...found,
+      callId,
+      ...defined({ scope }),
+      ...(situation.service.isOnDemand === true && { isOnDemand: true }),
+    };
+  }
+
+  #scopeOf(self: string, request: ProbeRequest, reports: Reports): VerdictScope {
+    const { addresses } = request;
+    const closed = addresses.filter((address) => {
+      const { reached, misses } = evidenceAt(reports, self, request, address);
+      return reached.length === 0 && misses.length > 0;
+    });
+    return { addresses, closed, ports: this.#own.clientPorts };
+  }
+
+  /**
+   * While a procedure changes the service, it must keep serving the ports that it served, and must listen on a new address. At any other
+   * time, either may be intended, so neither moves the address or counts as an outage.
+   */
+  #comparedWithBaseline(
+    found: Reachability,
+    { self }: ProbeSituation,
+    request: ProbeRequest,
+    reports: Reports,
+    now: number,
+  ): Reachability {
+    if (this.#baseline === undefined || found.state === 'unreachable') return found;
+    const { addresses, served = {} } = this.#baseline;
+    if (this.#own.isEmpty && Object.keys(served).length > 0 && found.state !== 'reachable')
+      return now < this.#requestedAt + firstSocketMs ? unverified('pending') : notListening([], []);
+    const moved = this.#own.moved(served, request.addresses);
+    if (moved !== undefined) return notListening(moved.sockets, [moved.address]);
+    for (const address of request.addresses) {
+      const { reached, isComplete } = evidenceAt(reports, self, request, address);
+      if (reached.length > 0) continue;
+      if (reports.size > 1 && !isComplete && now < this.#requestedAt + pendingMaxMs) return unverified('pending');
+      if (!addresses.includes(address) && this.#own.ignores(address) && !this.#own.isShared(address))
+        return notListening(this.#own.sockets, [address]);
+    }
+    return found;
   }
 
   /** Some servers, such as BIND, open a socket when the address arrives. Others, such as dnsmasq with `bind-interfaces`, do not. */
@@ -256,7 +328,8 @@ export class ServiceProbe {
       // The address of a service that has never listened on it may be meant for something else.
       const isOutage = isTotal || this.#own.hasListened;
       const hasContrast = others.values().some((one) => isListening(one.request?.binding));
-      if (service.sharesAddresses === true && !isOutage && !hasContrast) return unverified('shared-address');
+      const isShared = service.sharesAddresses === true || request.addresses.some((one) => this.#own.isShared(one));
+      if (isShared && !isOutage && !hasContrast) return unverified('shared-address');
       return {
         ...notListening(this.#own.sockets, request.addresses),
         ...(isOutage && { isOutage }),
@@ -266,7 +339,7 @@ export class ServiceProbe {
     const isAvoided = this.#hasContrast(situation, failures, isServing ? reached : [], now);
     if (losses.length === 0) return { state: 'unverified', reason: open, ...(isAvoided && { isAvoided }) };
     const [found, ports] = [noAnswer(losses), losses.map(({ target }) => target.port)];
-    if (isTotal && !service.isHotStandby)
+    if (isTotal && !service.hasStandbys)
       this.#failedBefore = { ...unverified('failed-before'), callId: request.callId };
     if (isAvoided) this.#holdDown = new HoldDown(request.callId, found, ports, now);
     return { ...found, ...(isTotal && { isOutage: true }), ...(isAvoided && { isAvoided }) };
@@ -347,6 +420,9 @@ export class ServiceProbe {
     return evidence.misses.length > 0 ? 'never-reached' : 'no-observer';
   }
 }
+
+const evidenceAt = (reports: Reports, self: string, request: ProbeRequest, address: string): Evidence =>
+  evidenceFor(reports, self, floatingTargets(self, { ...request, addresses: [address] }));
 
 const worksOnHolder = (reports: Reports): boolean =>
   reports.entries().some(([node, { request }]) => {

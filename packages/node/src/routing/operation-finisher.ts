@@ -1,24 +1,20 @@
 /**
- * Finishes the restarts, moves and relocations that the configuration records (`pending-operations.ts` in `cib`). A
- * restart ends its stop phase as soon as its resources have stopped. Everything ends when the resources that it affects
- * have settled, whether or not it succeeded, so nothing temporary outlives the work that it caused.
+ * Finishes the restarts, moves and relocations that the configuration records (`pending-operations.ts` in `cib`).
+ * Each ends when the resources that it affects have settled, whether or not it succeeded, so nothing temporary outlives the work that it caused.
  *
  * Only the DC does this.
  */
 import type { WaitingAction } from '@systole/api';
 import {
-  type Cib,
   type Configuration,
   diff,
   type PendingOperation,
   pendingOperations,
   policyInput,
-  resourceIdOf,
-  resourcesWithin,
   withMoveKept,
   withoutOperations,
 } from '@systole/cib';
-import { type Answer, clusterAuthor, type Controller, isActive } from '@systole/crm';
+import { type Answer, clusterAuthor, type Controller } from '@systole/crm';
 import { affectedBy, isRecovery } from '@systole/diagnostics/decision/remaining-actions';
 import type { Epoch } from '@systole/kernel';
 import type { NodeInput } from '../context/contract.ts';
@@ -41,8 +37,6 @@ export class OperationFinisher {
   readonly #wallClock: () => Epoch;
   readonly #context: NodeContext;
   #read: { readonly configuration: Configuration; readonly operations: readonly PendingOperation[] } | undefined;
-  /** The CIB in which no operation was due, although the cluster was busy. */
-  #nothingDueIn: Cib | undefined;
   #settledIn: { readonly key: string; readonly operations: readonly PendingOperation[] } | undefined;
   #state: 'watching' | 'sending' = 'watching';
   /** The move whose constraints the policy engine is deciding without. */
@@ -135,14 +129,9 @@ export class OperationFinisher {
 
   #due(): PendingOperation | undefined {
     if (!this.hasWork) return undefined;
-    const { cib, state } = this.#crm;
     const remaining = this.#remaining;
     const settled = remaining && this.#settledOperations(remaining);
-    if (settled?.[0] !== undefined) return settled.find(({ kind }) => kind !== 'move') ?? settled[0];
-    if (cib === this.#nothingDueIn || !state.isAgreed) return undefined;
-    const due = this.#operations.find((operation) => hasStopped(cib, operation));
-    if (due === undefined) this.#nothingDueIn = cib;
-    return due;
+    return settled?.find(({ kind }) => kind !== 'move') ?? settled?.[0];
   }
 
   /** An operation whose resource has failed does not wait for its retries. */
@@ -168,20 +157,4 @@ export class OperationFinisher {
     const request = { type: 'change', change, user: clusterAuthor, command } as const;
     this.#context.enqueue({ for: 'crm', input: { type: 'request', requestId, request } });
   }
-}
-
-/** Whether this is a restart, and all that it stops is known to be stopped. */
-function hasStopped({ configuration, status }: Cib, { kind, resources, node }: PendingOperation): boolean {
-  if (kind !== 'restart') return false;
-  const stopping = configuration.resources
-    .flatMap(resourcesWithin)
-    .flatMap((resource) => (resources.includes(resource.id) ? resourcesWithin(resource) : []));
-  const ids = new Set(stopping.map(({ id }) => id));
-  // The containers, addresses and connections of a bundle are named after it.
-  const prefixes = stopping.flatMap((resource) => (resource.kind === 'bundle' ? [`${resource.id}-`] : []));
-  const isStopping = (id: string): boolean => ids.has(resourceIdOf(id)) || prefixes.some((one) => id.startsWith(one));
-  return !status.nodes
-    .filter(({ id, name = id }) => (node ?? name) === name)
-    .flatMap(({ history }) => history)
-    .some((history) => isStopping(history.id) && isActive(history));
 }

@@ -15,7 +15,7 @@ import {
 } from '@systole/cib';
 import { attributeChanges, type Controller, isInMaintenance, nodeState, transientAttributes } from '@systole/crm';
 import type { ProbeInput, ServiceReloaded } from '../probes/contract.ts';
-import { type ProbedService, probedServices, runningSince } from '../probes/probed-services.ts';
+import { demandIn, type ProbedService, probedServices, runningSince } from '../probes/probed-services.ts';
 import { parseReport, probeReportPrefix } from '../probes/reports.ts';
 import { type ProbeSituation, ServiceProbe } from '../probes/service-probe.ts';
 import type { NodeContext } from './node-context.ts';
@@ -39,7 +39,9 @@ export class ProbeRouter {
   readonly #crm: Controller;
   readonly #context: NodeContext;
   #probed: ReadonlyMap<string, Probed> = new Map();
-  #services: { readonly of?: Configuration; readonly list: readonly ProbedService[] } = { list: [] };
+  #services: { readonly of?: Configuration; readonly demand?: string; readonly list: readonly ProbedService[] } = {
+    list: [],
+  };
   #seen: { readonly cib?: Cib; readonly view?: number | undefined; readonly isAgreed?: boolean } = {};
   /** The situations must be derived from the CIB again. */
   #isOutdated = false;
@@ -61,10 +63,11 @@ export class ProbeRouter {
   check(): void {
     const { cib } = this.#crm;
     if (this.#services.list.length === 0 && !hasAddresses(cib.configuration)) return;
-    if (this.#services.list.length === 0 && this.#services.of === cib.configuration) return;
     const { viewNumber: view, isAgreed } = this.#crm.state;
     if (cib === this.#seen.cib && view === this.#seen.view && isAgreed === this.#seen.isAgreed) return;
     this.#seen = { cib, view, isAgreed };
+    const { list, of, demand } = this.#services;
+    if (list.length === 0 && of === cib.configuration && demand === JSON.stringify(demandIn(cib))) return;
     this.#isOutdated = true;
     this.#wakeBy(this.#context.now() + batchMs);
   }
@@ -84,13 +87,13 @@ export class ProbeRouter {
     this.#wakeBy(probed.probe.wakeAt);
   }
 
-  /** Ends the hold-down of the service that a resource belongs to, or of all services. */
+  /** Ends the hold-down, and forgets the denied requests, of the service that a resource belongs to, or of all services. */
   cleanUp(resource: string | undefined): void {
     for (const { probe, situation } of this.#probed.values()) {
       const { name, servers, addresses } = situation.service;
       const ids = [name, ...servers, ...addresses.map(({ id }) => id)];
       if (resource !== undefined && !ids.includes(resourceIdOf(resource))) continue;
-      probe.release();
+      probe.cleanUp();
       this.#isOutdated = true;
       this.#wakeBy(this.#context.now() + batchMs);
     }
@@ -151,8 +154,10 @@ export class ProbeRouter {
   #readSituations(): void {
     const [self, { cib, state }] = [this.#self, this.#crm];
     const { configuration } = cib;
-    if (this.#services.of !== configuration)
-      this.#services = { of: configuration, list: probedServices(configuration) };
+    const wanted = demandIn(cib);
+    const demand = JSON.stringify(wanted);
+    if (this.#services.of !== configuration || this.#services.demand !== demand)
+      this.#services = { of: configuration, demand, list: probedServices(configuration, wanted) };
     const members = state.members.map(({ name }) => name).toSorted();
     const attributes = new Map(members.map((name) => [name, transientAttributes(nodeState(cib, name))]));
     const own = attributes.get(self) ?? new Map<string, string>();

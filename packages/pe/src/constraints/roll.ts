@@ -66,7 +66,7 @@ export type RollState =
   | { readonly type: 'neededServiceDown'; readonly services: readonly string[] };
 
 export interface Roll {
-  /** The hot standby clones, which roll together if they have a prerequisite in common. */
+  /** The hot standbys, and the ordinary clones with a restart request. They roll together if they have a prerequisite in common. */
   readonly standbys: readonly CloneInstance[];
   /** The clones whose restart on a node restarts one of the others there. */
   readonly prerequisites: readonly CloneInstance[];

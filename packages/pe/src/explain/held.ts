@@ -20,7 +20,7 @@ export function heldBecause(decision: Decision, instance: PrimitiveInstance): re
     found.push(`there is no quorum, and no-quorum-policy is ${options.noQuorumPolicy}`);
   const outdated = decision.constraints.rolls.get(topOf(instance, true))?.outdated ?? [];
   if (outdated.some(({ updates }) => updates.has(instance)) && decision.plan.outcomeOf(instance).stop === undefined)
-    found.push(`${instance.id} is outdated, and a hot standby is updated one node at a time; see systole status`);
+    found.push(`${instance.id} is outdated, and its clone is updated one node at a time; see systole status`);
   return [
     ...found,
     ...unknownGuest(decision, instance),

@@ -4,7 +4,7 @@ import type { ClusterState, Node } from '../observe/cluster-state.ts';
 import { isHotStandby } from '../observe/hot-standby.ts';
 import { describeCause } from '../plan/decide/cause.ts';
 import { describeStall } from '../rolling/instance-tests.ts';
-import { findRolls, rollingClones } from '../rolling/rolls.ts';
+import { findRolls, mayRoll, rollingClones } from '../rolling/rolls.ts';
 import type { Decision } from '../schedule.ts';
 import { relationsOf } from './cached-relations.ts';
 import type { Change } from './summarize.ts';
@@ -28,7 +28,7 @@ export const hotStandbysIn = (state: ClusterState): readonly string[] =>
   state.roots.some(isHotStandby) ? rollingClones(state, relationsOf(state)).map(({ id }) => id) : [];
 
 export function reportRolls(clusterState: ClusterState): readonly RollReport[] {
-  if (!clusterState.roots.some(isHotStandby)) return [];
+  if (!clusterState.roots.some(mayRoll)) return [];
   return [...new Set(findRolls(clusterState, relationsOf(clusterState), false).values())].flatMap(
     ({ state, standbys, updated, outdated }) => {
       const { type } = state;

@@ -1,5 +1,5 @@
 /** Describes the instances that a hot standby is missing, and what keeps instances from starting. */
-import { INFINITY, unreachableNodes } from '@systole/cib';
+import { INFINITY } from '@systole/cib';
 import type { Relations } from '../constraints/relations.ts';
 import { type CloneInstance, type ClusterState, type Node, topOf } from '../observe/cluster-state.ts';
 import { isHotStandby } from '../observe/hot-standby.ts';
@@ -11,7 +11,6 @@ interface ImpairedStandby {
   readonly resource: string;
   readonly waitsFor: readonly string[];
   readonly missing: readonly string[];
-  readonly unreachable: readonly string[];
 }
 
 /** The services that are down, and without which the resource cannot start. */
@@ -46,7 +45,6 @@ export function impairedStandbysIn(state: ClusterState): readonly ImpairedStandb
       resource: clone.id,
       waitsFor: neededServicesDown(state, relations, [clone]),
       missing: vacantNodes(state, relations, clone).map(({ name }) => name),
-      unreachable: unreachableNodes(state.cib.configuration, clone.id),
     }))
-    .filter(({ waitsFor, missing, unreachable }) => waitsFor.length + missing.length + unreachable.length > 0);
+    .filter(({ waitsFor, missing }) => waitsFor.length + missing.length > 0);
 }

@@ -1,4 +1,4 @@
-/** Compares what the records of a hot standby instance say about its start with the current configuration. */
+/** Compares what the records of an instance say about its start with the current configuration. */
 import {
   isListedCall,
   md5,
@@ -8,6 +8,7 @@ import {
   restartRequestName,
   type StandbyRevision,
   standbyRevisionOf,
+  startCallsName,
 } from '@systole/cib';
 import type { CloneDefinition, Definition } from '../configuration/definition.ts';
 import { type History, isActiveRole, type Node } from './cluster-state.ts';
@@ -46,10 +47,21 @@ export function restartRequestOf({ settings }: Definition): RestartRequest | und
   return value === undefined ? undefined : parseRestartRequest(value);
 }
 
-/** Whether `resource restart` was run after this start or failure had begun. */
-export function precedesRestartRequest(definition: Definition, { name }: Node, record: OperationRecord): boolean {
+/** Whether a restart was requested after this failure. */
+function precedesRestartRequest(definition: Definition, { name }: Node, record: OperationRecord): boolean {
   const request = restartRequestOf(definition);
   return request !== undefined && isListedCall(request.calls, name, record);
+}
+
+/** Whether a copy has been running since before a restart request. */
+export function isRestartDue(definition: Definition, history: History): boolean {
+  const request = restartRequestOf(definition);
+  const origin = request && originOf(history);
+  if (request === undefined || origin === undefined) return false;
+  const { name } = history.node;
+  // The demotion of a copy that a probe has found replaces the only record that the request could list.
+  const wasFound = origin.operation === 'demote' && origin.other?.[startCallsName] === undefined;
+  return isListedCall(request.calls, name, origin) || (wasFound && request.nodes?.includes(name) === true);
 }
 
 /** Whether a failure precedes a restart request or an edit, either of which may be the fix. */

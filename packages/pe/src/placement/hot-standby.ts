@@ -1,5 +1,5 @@
 /** What is colocated with a hot standby clone follows an instance that is serving, and stays where it is if none is. */
-import { INFINITY, unclaimedAddress } from '@systole/cib';
+import { failsClients, INFINITY, unclaimedAddress } from '@systole/cib';
 import { nodeToLeave } from '../constraints/roll.ts';
 import { type CloneInstance, type ClusterState, type Node, primitivesOf } from '../observe/cluster-state.ts';
 import { isRunningOn, isServing, takeoverTime, unreliableUntil } from '../observe/hot-standby.ts';
@@ -53,6 +53,33 @@ function lastResorts(nodes: readonly Node[], dependent: Link['dependent'], clone
   );
   const running = free.filter((node) => isRunningOn(clone, node));
   return running.length > 0 ? running : free;
+}
+
+/**
+ * The address of an ordinary clone leaves an instance that is about to restart, and avoids one that a restart has left unreachable,
+ * if another instance is serving.
+ */
+export function avoidUnready(
+  { state, board, constraints }: Context,
+  scores: ScoreSheet,
+  clone: CloneInstance,
+): ScoreSheet {
+  const roll = constraints.rolls.get(clone);
+  const isUnready = (node: Node): boolean => {
+    const verdict = verdictOn(clone, node);
+    if (verdict?.isOnDemand === true && failsClients(verdict)) return true;
+    return roll !== undefined && (node === nodeToLeave(roll) || !isServing(clone, node));
+  };
+  const unready = state.nodes.filter(isUnready);
+  if (unready.length === 0) return scores;
+  const hasAlternative = board
+    .candidates(scores)
+    .some((node) => scores.on(node) >= 0 && !unready.includes(node) && isServing(clone, node));
+  const reason = `${clone.id} is not ready to serve there`;
+  return scores.banning(
+    { type: 'status', reason },
+    (node) => hasAlternative && unready.includes(node) && !isMoveTarget(scores, node),
+  );
 }
 
 /** Returns undefined if no instance is serving, here or possibly elsewhere, and there is no node to stay on. */

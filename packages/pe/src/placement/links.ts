@@ -1,5 +1,5 @@
 /** Indexes the colocations, both the configured ones and those that groups, bundles and guests imply. */
-import { INFINITY, metaAttribute, type Score } from '@systole/cib';
+import { INFINITY, isAddressAgent, metaAttribute, type Score } from '@systole/cib';
 import { adjacentPairs, append } from '../graph/lists.ts';
 import type { ColocationRelation } from '../constraints/relations.ts';
 import {
@@ -10,6 +10,7 @@ import {
   isReplicated,
   none,
   type PrimitiveInstance,
+  primitivesOf,
   topOf,
 } from '../observe/cluster-state.ts';
 import { isHotStandby } from '../observe/hot-standby.ts';
@@ -22,6 +23,14 @@ export const isMandatory = ({ score }: Link): boolean => Math.abs(score) >= INFI
 /** The dependent is a single resource, such as an address, that needs one serving instance of the primary. */
 export const followsHotStandby = (link: Link): link is Link & { readonly primary: CloneInstance } =>
   isHotStandby(link.primary) && link.score > 0 && !isReplicated(topOf(link.dependent, true));
+
+/** Floating addresses that are colocated with an ordinary clone. */
+export const isClientAddress = (link: Link): link is Link & { readonly primary: CloneInstance } =>
+  link.primary.kind === 'clone' &&
+  !link.primary.isPromotable &&
+  link.score > 0 &&
+  !isReplicated(topOf(link.dependent, true)) &&
+  primitivesOf(topOf(link.dependent, true)).every(({ agent }) => isAddressAgent(agent));
 
 /** Only promotable resources have roles, so a link that asks for one in any other never applies. */
 const lacksPrimaryRole = ({ primary, primaryRole }: Link): boolean =>

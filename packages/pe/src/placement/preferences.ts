@@ -23,6 +23,7 @@ import {
   topOf,
 } from '../observe/cluster-state.ts';
 import { localDataNode } from '../observe/local-data.ts';
+import { restartRequestOf } from '../observe/standby-revisions.ts';
 import { servingNode } from '../observe/serving-copy.ts';
 import type { Board } from './board.ts';
 import { isWrittenOff, promotionPreference } from './promotion-score.ts';
@@ -63,6 +64,7 @@ const rulesForAll: readonly Rule<Instance>[] = [
 ];
 const rulesForPrimitives: readonly Rule<PrimitiveInstance>[] = [
   stickiness,
+  restartInPlace,
   localData,
   promotability,
   nodeKinds,
@@ -204,6 +206,17 @@ function stickiness(scores: ScoreSheet, instance: PrimitiveInstance, { board, up
   if (activeNodes.length === 1) return score > 0 ? scores.plusOn(node, { type: 'stickiness' }, score) : scores;
   const senior = servingNode(instance.histories) ?? longestServing(instance);
   return senior === undefined ? scores : scores.plusOn(senior, { type: 'stickiness' }, Math.max(1, score));
+}
+
+/** Outweighs ordinary preferences, but not `resource move`. */
+const inPlaceScore = 10_000;
+
+/** A stopped copy has no stickiness. This is only a preference, so it never blocks a failover. */
+function restartInPlace(scores: ScoreSheet, instance: PrimitiveInstance): ScoreSheet {
+  const nodes = restartRequestOf(instance.definition)?.nodes;
+  if (nodes === undefined) return scores;
+  const source = { type: 'status', reason: 'it is being restarted there' } as const;
+  return scores.plus(source, ({ name }) => (nodes.includes(name) ? Math.max(inPlaceScore, instance.stickiness) : 0));
 }
 
 /** Any other node would start the resource without its data. */

@@ -4,8 +4,17 @@ import { usesHostAttributes } from '../constraints/locations.ts';
 import { type Instance, isReplicated, type Node } from '../observe/cluster-state.ts';
 import type { Board } from './board.ts';
 import type { Context } from './context.ts';
-import { followServing } from './hot-standby.ts';
-import { followsHotStandby, isMandatory, leadOf, type Link, pairsInstances, tailOf, unitsIn } from './links.ts';
+import { avoidUnready, followServing } from './hot-standby.ts';
+import {
+  followsHotStandby,
+  isClientAddress,
+  isMandatory,
+  leadOf,
+  type Link,
+  pairsInstances,
+  tailOf,
+  unitsIn,
+} from './links.ts';
 import type { Place } from './placement.ts';
 import { attributeHolder } from './promotion-score.ts';
 import { compareEquals } from './capacity.ts';
@@ -26,6 +35,7 @@ export function followPrimaries(context: Context, given: ScoreSheet, links: read
     scores = pairsInstances(link)
       ? followPartner(context, scores, link, copies, permitted)
       : follow(board, scores, link, copies);
+    if (isClientAddress(link)) scores = avoidUnready(context, scores, link.primary);
     if (link.score <= -INFINITY && link.dependentRole === undefined)
       scores = avoidOtherCopies(board, scores, link, copies);
   }

@@ -1,5 +1,5 @@
 /**
- * Finds the hot standby clones that have outdated instances, and decides which node is next. Everything is derived from
+ * Finds the hot standbys that have outdated instances, and the clones with a restart request, and decides which node is next. Everything is derived from
  * the CIB, so a new DC continues where the previous one stopped.
  */
 import { failsClients, INFINITY } from '@systole/cib';
@@ -21,10 +21,11 @@ import { isHotStandby } from '../observe/hot-standby.ts';
 import { restartRequestOf, runningRevision } from '../observe/standby-revisions.ts';
 import { verdictOn } from '../observe/verdicts.ts';
 import type { ChangeContext } from '../operations/changes.ts';
-import { followsHotStandby } from '../placement/links.ts';
+import { isClientAddress, followsHotStandby } from '../placement/links.ts';
 import { isAllowed } from '../placement/scope.ts';
 import { testFiles, testReachability } from './instance-tests.ts';
 import { neededServicesDown } from './needed-services.ts';
+import { hasRestartRequest, isPlainClone } from './requests.ts';
 import { hasTriedUpdate, seatsOf } from './seats.ts';
 
 /** How long an updated instance must stay up before the next one follows. Records have whole seconds, so it is 5 to 6 s. */
@@ -35,11 +36,18 @@ type Family = Pick<Roll, 'standbys' | 'prerequisites'>;
 
 const noRolls: Rolls = new Map();
 
+/** A change of its definition restarts an ordinary clone on all nodes at the same time, as in Pacemaker. */
+export const mayRoll = (one: Instance): one is CloneInstance =>
+  isHotStandby(one) || (isPlainClone(one) && hasRestartRequest(one));
+
 export function findRolls(state: ClusterState, relations: Relations, mayBeMasked: boolean): Rolls {
-  const standbys = state.roots.filter(isHotStandby);
+  const standbys = state.roots.filter(mayRoll);
   if (standbys.length === 0) return noRolls;
   const context: ChangeContext = { state, mayBeMasked, targetOf: ({ activeNodes }) => activeNodes[0] };
-  const links = Map.groupBy(relations.colocations.filter(followsHotStandby), ({ primary }) => primary);
+  const links = Map.groupBy(
+    relations.colocations.filter((link) => followsHotStandby(link) || isClientAddress(link)),
+    ({ primary }) => primary,
+  );
   const formerMembers = formerMembersIn(state, relations);
   const needs = needsIn(relations.orders);
   const seatsIn = (family: Family): readonly Seat[] => seatsOf(context, clonesOf(family), formerMembers);
@@ -88,8 +96,6 @@ const clonesOf = ({ standbys, prerequisites }: Family): readonly CloneInstance[]
 export const rollingClones = ({ roots }: ClusterState, { orders }: Relations): readonly CloneInstance[] =>
   familiesOf(roots.filter(isHotStandby), needsIn(orders)).flatMap(clonesOf);
 
-const isPlainClone = (one: Instance): one is CloneInstance => one.kind === 'clone' && !one.isPromotable;
-
 /** Only with `interleave` does a restart stay on its node, so that the two clones can roll together. */
 function needsIn(orders: readonly OrderRelation[]): Needs {
   const needs = new Map<CloneInstance, CloneInstance[]>();
@@ -118,7 +124,8 @@ function familiesOf(standbys: readonly CloneInstance[], needs: Needs): readonly 
     for (const one of members) for (const other of neighbors.get(one) ?? []) members.add(other);
     for (const one of members) reached.delete(one);
     const clones = [...members];
-    return [{ standbys: clones.filter(isHotStandby), prerequisites: clones.filter((one) => needed.has(one)) }];
+    const isSubject = (one: CloneInstance): boolean => one.isHotStandby || !needed.has(one);
+    return [{ standbys: clones.filter(isSubject), prerequisites: clones.filter((one) => needed.has(one)) }];
   });
 }
 
@@ -149,8 +156,13 @@ function rollOf(
     .toSorted(by((seat) => rank(seat) * state.nodes.length + seat.node.index, byNumber));
   if (next === undefined) return undefined;
 
-  const current = seats.filter(({ update }) => update === undefined);
-  const isProven = current.some(isUp) || [...next.restartReasons.values()].includes('requested');
+  const requests = clonesOf(family)
+    .flatMap(primitivesOf)
+    .flatMap(({ definition }) => restartRequestOf(definition) ?? []);
+  const isRequested = [...next.restartReasons.values()].includes('requested');
+  const isSole = isRequested && requests.some((one) => one.isSole === true);
+  const current = isSole ? [] : seats.filter(({ update }) => update === undefined);
+  const isProven = current.some(isUp) || isRequested;
   // A probe that is older than the outdated instances is from an earlier use of the same definition.
   const oldest = Math.min(...[next, ...later].map(({ startedAt }) => startedAt));
   const isNewlyAbsent = ({ absentSince }: Seat): boolean => absentSince >= oldest;
@@ -165,9 +177,6 @@ function rollOf(
       (isUp(seat) || (!isUp(next) && seat.running.length > 0)) &&
       needed.every((id) => seat.running.some(({ configId }) => configId === id)),
   );
-  const requests = clonesOf(family)
-    .flatMap(primitivesOf)
-    .flatMap(({ definition }) => restartRequestOf(definition) ?? []);
   // Banning the node on which a change has stalled must not pass it on to the last instance.
   const hasLostPeer =
     requests.length === 0 && all.some((seat) => !welcoming.has(seat.node) && hasTriedUpdate(seat, next));
@@ -179,7 +188,7 @@ function rollOf(
   const uptimeSeconds = requests.find((one) => one.uptimeSeconds !== undefined)?.uptimeSeconds ?? defaultUptimeSeconds;
   // An instance that serves nobody has nothing to lose, and a changed monitor affects no client.
   const tests = standbys.flatMap((clone) => {
-    if (isForced || !isUp(next) || next.update === 'monitor') return [];
+    if (isForced || isSole || !isUp(next) || next.update === 'monitor') return [];
     const others = isHealthy(next) ? current.filter(isUp) : [];
     return [
       ...others.flatMap(({ node }) => testReachability(state, clone, node) ?? []),
@@ -199,7 +208,9 @@ function rollOf(
       return { type: 'stalled', stalls, until };
     }
     if (!state.hasQuorum && state.options.noQuorumPolicy !== 'ignore') return { type: 'noQuorum' };
-    const services = next.update === 'restart' ? neededServicesDown(state, relations, clonesOf(family)) : [];
+    const mustStartAgain = !isForced || standbys.some(isHotStandby);
+    const services =
+      next.update === 'restart' && mustStartAgain ? neededServicesDown(state, relations, clonesOf(family)) : [];
     if (services.length > 0) return { type: 'neededServiceDown', services };
     if (seats.some((seat) => seat !== next && seat.isBusy)) return { type: 'busy' };
     const [youngest] = current.filter(isUp).toSorted((a, b) => b.upSince - a.upSince);
@@ -209,7 +220,7 @@ function rollOf(
     const wait = tests.find((one) => 'awaits' in one);
     if (wait !== undefined) return { type: 'watching', ...wait };
     const isLast = next.update === 'restart' && peers.length === 0 && mayGetPeer;
-    return { type: isLast && !isForced ? 'lastInstance' : 'ready' };
+    return { type: isLast && !isForced && !isSole ? 'lastInstance' : 'ready' };
   };
   return { ...family, outdated: [next, ...later], updated: updated.map(({ node }) => node), peers, state: decide() };
 }

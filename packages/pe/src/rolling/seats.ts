@@ -16,8 +16,8 @@ import { findsNothingInstalled, isProbe } from '../observe/records.ts';
 import {
   currentRevision,
   isAddedMember,
+  isRestartDue,
   originOf,
-  precedesRestartRequest,
   precedesUpdate,
   runningRevision,
 } from '../observe/standby-revisions.ts';
@@ -140,7 +140,7 @@ function restartReasonOf({ clone, instance, history }: Part): RestartReason | un
   if (origin === undefined) return undefined;
   if (current !== undefined && (standbyRevisionOf(origin) ?? current).members.join() !== current.members.join())
     return 'members';
-  return precedesRestartRequest(instance.definition, history.node, origin) ? 'requested' : undefined;
+  return isRestartDue(instance.definition, history) ? 'requested' : undefined;
 }
 
 function updateOf(context: ChangeContext, { instance, history: { node } }: Part): Update | undefined {

@@ -3,18 +3,18 @@ import type { Constraints } from '../constraints/relations.ts';
 import type { Wait } from '../constraints/roll.ts';
 import type { Watch } from '../graph/transition.ts';
 import { type CloneInstance, type ClusterState, type Node, primitivesOf } from '../observe/cluster-state.ts';
-import { isHotStandby, servingSince } from '../observe/hot-standby.ts';
+import { servingSince } from '../observe/hot-standby.ts';
 import { restartRequestOf } from '../observe/standby-revisions.ts';
 import { verdictOn } from '../observe/verdicts.ts';
 import { testReachability } from './instance-tests.ts';
-import { isAvailable } from './rolls.ts';
+import { isAvailable, mayRoll } from './rolls.ts';
 
 /** A node that probes a service publishes a verdict, possibly a pending one, within a second. Records have whole seconds. */
 const firstVerdictSeconds = 3;
 
 /** A new instance is tested even if no restart follows it, so that waiting for an idle cluster includes its verdict. */
 export function watchesIn(state: ClusterState, { rolls }: Constraints): readonly (Watch & Pick<Wait, 'until'>)[] {
-  return state.roots.filter(isHotStandby).flatMap((clone) => {
+  return state.roots.filter(mayRoll).flatMap((clone) => {
     const roll = rolls.get(clone);
     const waits = roll === undefined ? finalTests(state, clone) : roll.state.type === 'watching' ? [roll.state] : [];
     return waits.map(({ awaits, node, until }) => {
@@ -26,7 +26,7 @@ export function watchesIn(state: ClusterState, { rolls }: Constraints): readonly
 
 function finalTests(state: ClusterState, clone: CloneInstance): readonly Wait[] {
   const isForced = primitivesOf(clone).some(({ definition }) => restartRequestOf(definition)?.isForced === true);
-  if (isForced || !clone.isManaged) return [];
+  if (isForced || !clone.isManaged || !clone.isHotStandby) return [];
   // A node whose clock is ahead must not keep the cluster busy.
   return clone.activeNodes
     .filter((node) => isAvailable(node) && servingSince(clone, node) < state.now + firstVerdictSeconds)

@@ -9,7 +9,7 @@ import { printItems } from '@systole/language/print/print';
 import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '../parts.ts';
 import { fitted } from '../recipes/fitted.ts';
-import { endpointsOf } from '../steps/clients.ts';
+import { endpointsOf } from '../steps/reachability.ts';
 import type { OutsideCopies } from '../steps/copies-outside.ts';
 import type { ServiceAddition } from '../steps/steps.ts';
 import { startupOf } from './change-plan.ts';

@@ -20,7 +20,7 @@ import { stateOf } from '@systole/procedures/services';
 import { crashDetectionMs, operationTimeouts, serviceNamed } from '../parts.ts';
 import { fitted } from '../recipes/fitted.ts';
 import { isHotStandby, planRoll } from '../steps/begin-deploy.ts';
-import { endpointsOf } from '../steps/clients.ts';
+import { endpointsOf } from '../steps/reachability.ts';
 import type { Startup } from '../steps/health.ts';
 import { restartOrder } from '../steps/restart-order.ts';
 import type { ServiceChange } from '../steps/steps.ts';
@@ -149,7 +149,7 @@ export function planChange(
   if (isHotStandby(cib, name) && !isEqual(runtimeOf(before, name), runtimeOf(final, name))) {
     const { startMs, stopMs } = operationTimeouts(final, name);
     const plan = planRoll(cib, present, { name });
-    const roll = { ...plan, endpoints, timeoutMs: plan.timeoutMs + startMs + stopMs, method: 'roll' } as const;
+    const roll = { ...plan, endpoints, timeoutMs: plan.timeoutMs + startMs + stopMs };
     const primitives = serviceNamed(final, name).addresses.map(({ id }) => id);
     return { ...common, ...finish, running: { ...running, after: { ...running.after, primitives }, roll } };
   }

@@ -1,5 +1,5 @@
 /** The instances of a service: the state of its resources on each node. */
-import type { FailureRow, ImpairedStandby, ResourceRow, ServiceInstance, StatusReport } from '@systole/api';
+import type { FailureRow, ResourceRow, ServiceInstance, StatusReport } from '@systole/api';
 import type { ResourceNames } from '@systole/api/resource-names';
 import { replicationLabel } from '@systole/api/resource-rows';
 import { byCodeUnit, defined, listed } from '@systole/kernel';
@@ -27,14 +27,9 @@ export function activeInstances(servers: Servers): readonly ServiceInstance[] {
   });
 }
 
-/** The status has no row for a stopped instance of a clone, so only its failure, or that of a deploy, shows that it is missing. */
-export function stoppedInstance(
-  servers: Servers,
-  node: string,
-  impaired: ImpairedStandby | undefined,
-): ServiceInstance | undefined {
-  const isUnreachable = impaired?.unreachable.includes(node) === true;
-  const detail = isUnreachable ? 'unreachable after a deploy' : lastFailureOn(node, servers);
+/** The status has no row for a stopped instance of a clone, so only its failure shows that it is missing. */
+export function stoppedInstance(servers: Servers, node: string): ServiceInstance | undefined {
+  const detail = lastFailureOn(node, servers);
   return detail === undefined ? undefined : { node, state: 'failed', detail };
 }
 

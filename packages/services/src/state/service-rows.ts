@@ -119,7 +119,7 @@ export function serviceRows(
     const vacant = available.filter((node) => !active.some((one) => one.node === node));
     const isShort = service.isCloned && !isStopped && active.length < (service.instancesMax ?? Infinity);
     const impaired = report.impairedStandbys?.find(({ resource }) => resource === service.name);
-    const stopped = vacant.flatMap((node) => stoppedInstance(servers, node, impaired) ?? []);
+    const stopped = vacant.flatMap((node) => stoppedInstance(servers, node) ?? []);
     const missingCopies = lostRedundancy(service, volume);
     const failover =
       service.failover &&

@@ -1,11 +1,11 @@
 /** Begins a deploy, for the shell and the console. */
-import { type Cib, declaresHotStandby, reachabilityIn, type TurnClaim, unconditionalValues } from '@systole/cib';
+import { type Cib, declaresHotStandby, type TurnClaim, unconditionalValues } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { sh } from '@systole/kernel';
 import type { DrivenClaim } from '@systole/procedures/driven-record';
 import { stateOf } from '@systole/procedures/services';
 import { crashDetectionMs, operationTimeouts } from '../parts.ts';
-import { endpointsOf } from './clients.ts';
+import { endpointsOf } from './reachability.ts';
 import { planDeploy } from './restart-order.ts';
 import type { RollPlan } from './restart-plan.ts';
 import { beginProcedure } from './turn.ts';
@@ -34,15 +34,11 @@ export function planRoll(cib: Cib, present: Present, request: DeployRequest): Ro
   const nodes = planDeploy(stateOf(cib, present), name, node);
   const { startMs, stopMs } = operationTimeouts(cib.configuration, name);
   const endpoints = endpointsOf(cib.configuration, name);
-  // With the client probes turned off, only a restart in place can test the instances.
-  const isTestable = endpoints.addresses.length === 0 || reachabilityIn(cib).some(({ service }) => service === name);
-  const isLeftToEngine = isHotStandby(cib, name) && isTestable;
   return {
     endpoints,
     nodes,
     minUptimeMs: minUptimeMs ?? Math.max(defaultUptimeMs, crashDetectionMs(cib.configuration, name)),
     timeoutMs: startMs + stopMs + marginMs,
-    ...(isLeftToEngine && { method: node === undefined ? 'roll' : 'probes' }),
   };
 }
 

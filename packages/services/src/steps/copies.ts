@@ -8,7 +8,14 @@ import {
   reasonCodeOf,
   reasonCodes,
 } from '@systole/cib';
-import { type ClusterState, isPrimitive, passesCheck, type PrimitiveInstance } from '@systole/pe';
+import {
+  type ClusterState,
+  isPrimitive,
+  nodesAwaitingRestart,
+  originOf,
+  passesCheck,
+  type PrimitiveInstance,
+} from '@systole/pe';
 
 export interface Copy {
   readonly node: string;
@@ -21,6 +28,8 @@ export interface Copy {
   readonly hasFailed: boolean;
   /** Identifies the successful start of the running copy. Absent if a probe has found it running. */
   readonly start: string | undefined;
+  /** The call id of the operation since which it has been running. A verdict with a lower one is about an earlier run. */
+  readonly callId: number;
   /** Identifies each recorded failure. */
   readonly failures: readonly string[];
 }
@@ -54,6 +63,7 @@ export function copiesOf(state: ClusterState, { servers }: ServiceParts): readon
       isServing: node.isOnline && histories.every((history) => history !== undefined && passesCheck(history)),
       hasFailed: failures.length > 0,
       start: start && keyOf(node.name, start),
+      callId: Math.max(...histories.map((history) => (history && originOf(history)?.callId) ?? Infinity)),
       failures,
     };
   });
@@ -68,6 +78,11 @@ export function successorsOf(state: ClusterState, service: ServiceParts, node: s
     .flatMap((one) => (one.isServing && one.node !== node ? one.node : []))
     .filter((other) => unreachable.has(node) || !unreachable.has(other));
 }
+
+/** The nodes whose copy the policy engine has yet to restart for a request. */
+export const awaitingRestart = (state: ClusterState, { servers }: ServiceParts): readonly string[] => [
+  ...new Set(servers.flatMap((id) => instancesOf(state, id).flatMap(nodesAwaitingRestart)).map(({ name }) => name)),
+];
 
 /** The nodes whose running copy is newer than these starts. */
 export const startedSince = (

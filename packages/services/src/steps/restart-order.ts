@@ -1,13 +1,6 @@
 /** Whether a service may be restarted, and in which order its nodes are restarted or reloaded. */
 import type { ResourceRow } from '@systole/api';
-import {
-  failsClients,
-  type InstanceReachability,
-  reachabilityIn,
-  resourceIdOf,
-  type ServiceParts,
-  unreachableNodes,
-} from '@systole/cib';
+import { failsClients, type InstanceReachability, reachabilityIn, resourceIdOf, type ServiceParts } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { noNode } from '@systole/language/edits/operation';
 import { type ClusterState, impactOf, observedRows } from '@systole/pe';
@@ -74,9 +67,8 @@ export function reloadOrder(
 /** The nodes where the service is broken, then the standbys, and then those with its address. */
 export function restartOrder(state: ClusterState, service: ServiceParts): readonly string[] {
   const holders = holdersOf(state, service);
-  const banned = unreachableNodes(state.cib.configuration, service.name);
   const all = copiesOf(state, service).filter(
-    ({ node, isActive, hasFailed, isAvailable }) => isActive || (isAvailable && (hasFailed || banned.includes(node))),
+    ({ isActive, hasFailed, isAvailable }) => isActive || (isAvailable && hasFailed),
   );
   const copies =
     service.isCloned || all.every(({ isActive }) => !isActive) ? all : all.filter(({ isActive }) => isActive);

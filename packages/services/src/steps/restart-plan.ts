@@ -1,13 +1,12 @@
-/** What `service deploy` and `service set` restart, and the rules that a rolling restart and a restart in place share. */
-import { type Cib, reachabilityIn, resourceIdOf, type ServiceParts, unreachableNodes } from '@systole/cib';
+/** What `service deploy` and `service set` restart, and why a restart is refused or has failed. */
+import { type Cib, reachabilityIn, resourceIdOf, type ServiceParts } from '@systole/cib';
 import { sh } from '@systole/kernel';
-import { banId } from '@systole/language/edits/placement';
-import { restartInstance } from '@systole/language/edits/restart';
+import { banResource } from '@systole/language/edits/placement';
 import { startBlockers } from '@systole/pe';
 import { type Failure, isForced } from '@systole/procedures/driven-record';
 import { editing } from '@systole/procedures/driven-steps';
 import { stateOf } from '@systole/procedures/services';
-import type { Endpoints } from './clients.ts';
+import type { Endpoints } from './reachability.ts';
 import { copiesOf, type Copy, holdersOf, problemsOf, successorsOf } from './copies.ts';
 import type { ServiceDecision, ServiceRound } from './memory.ts';
 
@@ -18,11 +17,6 @@ export interface RollPlan {
   readonly minUptimeMs: number;
   /** For one stop and one start. */
   readonly timeoutMs: number;
-  /**
-   * For a hot standby, the policy engine restarts all instances (`roll`), or the client probes judge the only one that is restarted
-   * (`probes`). Absent for any other service, and if the probes are off.
-   */
-  readonly method?: 'roll' | 'probes';
 }
 
 /** How long the cluster may seem to ignore a restart. */
@@ -42,12 +36,12 @@ const isListening = (cib: Cib, name: string, node: string): boolean =>
     (one) => one.service === name && one.node === node && one.state === 'unreachable' && one.reason === 'not-listening',
   );
 
-/** Undefined if the service stays available while this node's instance restarts. */
+/** Undefined if the service stays available while this node's instance restarts, or has only one. */
 export function outageWithout(round: ServiceRound, service: ServiceParts, node: string): ServiceDecision {
   const { cib, state, present, procedure, reply } = round;
   const { name, followers } = service;
   const serving = copiesOf(state, service).flatMap((one) => (one.isServing ? one.node : []));
-  if (isForced(procedure) || !serving.includes(node)) return undefined;
+  if (!service.isCloned || isForced(procedure) || !serving.includes(node)) return undefined;
   const others = successorsOf(state, service, node);
   if (others.length === 0)
     return serving.some((one) => one !== node && isListening(cib, name, one)) ? undefined : isLastInstance(name, node);
@@ -55,7 +49,7 @@ export function outageWithout(round: ServiceRound, service: ServiceParts, node: 
   // A node that has yet to be fenced holds up the predicted move, and the restart with it.
   if (!current.includes(node) || state.nodes.some(({ isUnclean }) => isUnclean)) return undefined;
   if (reply?.settled === undefined) {
-    const stopping = editing((draft) => restartInstance(draft, name, node, 'Started', present));
+    const stopping = editing((draft) => banResource(draft, name, { node }));
     return { request: { type: 'settle', cib: stopping(cib) } };
   }
   const holders = holdersOf(stateOf(reply.settled, present), service);
@@ -71,12 +65,6 @@ export const awaitsNeededService = ({ state, remaining, lasted }: ServiceRound, 
 /** Whether the cluster still has to start or monitor the servers on a node. */
 export const hasActionsOn = ({ remaining = [] }: ServiceRound, { servers }: ServiceParts, node: string): boolean =>
   remaining.some((one) => one.node === node && servers.includes(resourceIdOf(one.resource ?? '')));
-
-/** Removes the bans with which an earlier deploy has stopped unreachable instances on these nodes. */
-export function withoutDeployBans(cib: Cib, name: string, nodes: readonly string[]): Cib {
-  const banned = unreachableNodes(cib.configuration, name).filter((node) => nodes.includes(node));
-  return banned.length === 0 ? cib : editing((draft) => draft.remove(banned.map((node) => banId(name, node))))(cib);
-}
 
 /** `known` are the failures that preceded the restart. */
 export function failureOn(

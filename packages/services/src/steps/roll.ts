@@ -1,18 +1,18 @@
 /**
- * Requests the rolling restart of a hot standby, and watches it. The policy engine decides the order, tests each instance before it
+ * Requests the restart of a service, and watches it. The policy engine decides the order, tests each instance before it
  * stops the next, and stalls at the first failure.
  */
-import { type Cib, type ServiceParts, unreachableNodes, verdictWaitMaxMs } from '@systole/cib';
-import { callsOf, endRestarts, requestRoll } from '@systole/language/edits/restart';
+import { type Cib, type ServiceParts, verdictWaitMaxMs } from '@systole/cib';
+import { callsOf, endRestarts, requestRestart } from '@systole/language/edits/restart';
 import { reportRolls, type RollReport } from '@systole/pe';
 import { type Failure, isForced } from '@systole/procedures/driven-record';
 import { done, editing, isSettled } from '@systole/procedures/driven-steps';
 import { stateOf } from '@systole/procedures/services';
 import { serviceNamed } from '../parts.ts';
-import { awaitVerdict } from './clients.ts';
-import { copiesOf, type Copy, holdersOf, problemsOf, successorsOf } from './copies.ts';
+import { awaitVerdict } from './reachability.ts';
+import { awaitingRestart, copiesOf, type Copy, holdersOf, problemsOf, successorsOf } from './copies.ts';
 import type { Roll, RollRequest, ServiceAction, ServiceDecision, ServiceRound } from './memory.ts';
-import { needRestartable } from './restart-order.ts';
+import { needRestartable, restartOrder } from './restart-order.ts';
 import {
   awaitsNeededService,
   cleaningUp,
@@ -24,7 +24,6 @@ import {
   type RollPlan,
   wasNotRestarted,
   wentOffline,
-  withoutDeployBans,
 } from './restart-plan.ts';
 
 /** The cluster drops a request whenever it pauses. This limits the repetitions for one instance. */
@@ -42,14 +41,17 @@ function prepare(round: ServiceRound, plan: RollPlan, primitives: readonly strin
   needRestartable(state, service);
   const copies = copiesOf(state, service);
   const serving = copies.filter(({ isServing }) => isServing).map(({ node }) => node);
-  const [last] = [...holdersOf(state, service), ...serving];
+  const [last] = [...holdersOf(state, service), ...serving].filter((node) => plan.nodes.includes(node));
   // Instances that are broken or unreachable now are repaired first, and may then take over.
   const isPredictable =
     last !== undefined && (successorsOf(state, service, last).length > 0 || plan.nodes.length === 1);
   const objection = isPredictable ? outageWithout(round, service, last) : undefined;
   if (objection !== undefined) return objection;
   const starts = copies.flatMap(({ start }) => start ?? []);
-  const request = { at: present.now, calls: callsOf(cib.status, service.servers), starts, attempts: 0 };
+  // A service that runs on one node may have moved since the plan was made.
+  const planned = service.isCloned ? plan.nodes : restartOrder(state, service);
+  const nodes = copies.filter(({ node, isActive }) => isActive && planned.includes(node)).map(({ node }) => node);
+  const request = { at: present.now, calls: callsOf(cib.status, service.servers, planned), nodes, starts, attempts: 0 };
   const known = problemsOf(state, [...new Set([...service.servers, ...primitives])]).map(({ key }) => key);
   return { ...done, memory: { known, roll: { restarted: {}, request } } };
 }
@@ -112,11 +114,14 @@ class RollWatcher {
   }
 
   decide(): ServiceDecision {
-    const { name } = this.#service;
+    const { name, isCloned } = this.#service;
     const { current, restarted } = this.#roll;
     // The cluster drops the request of a roll that has stalled, so only the CIB with the request still shows why.
-    const report = reportRolls(stateOf(this.#requested, this.#round.present)).find(({ resource }) => resource === name);
-    const outdated = report?.outdated ?? [];
+    const requested = stateOf(this.#requested, this.#round.present);
+    const report = reportRolls(requested).find(({ resource }) => resource === name);
+    const outdated = isCloned
+      ? (report?.outdated ?? [])
+      : awaitingRestart(requested, this.#service).filter((node) => this.#isAvailable(node));
     const [next] = [...this.#candidates.filter((node) => !outdated.includes(node)), ...outdated].filter(
       (node) => !(node in restarted),
     );
@@ -124,33 +129,43 @@ class RollWatcher {
     const failure = this.#failure(report);
     if (failure !== undefined) return failure;
     const copy = this.#copies.find(({ node }) => node === current?.node);
-    if (copy?.isAvailable === false) return wentOffline(name, copy.node);
+    if (isCloned && copy?.isAvailable === false) return wentOffline(name, copy.node);
     if (next === undefined) return { ...done, cib: withoutRollRequest(name)(this.#round.cib) };
-    if (copy === undefined || (outdated.includes(copy.node) && copy.node !== next)) return this.#turnTo(next);
+    if (copy === undefined || ((!isCloned || outdated.includes(copy.node)) && copy.node !== next))
+      return this.#turnTo(next);
     const hasStarted = copy.start === undefined ? copy.isServing : !this.#request.starts.includes(copy.start);
-    if (outdated.includes(copy.node) || !hasStarted) return this.#awaitRestart(copy, report);
+    const isOutdated = outdated.includes(copy.node);
+    if (isOutdated || !hasStarted || !copy.isAvailable) return this.#awaitRestart(copy, isOutdated, report);
     return this.#verify(copy);
   }
 
-  /** The planned nodes that can run an instance. Only a deploy tries those again that an earlier one has banned. */
+  /** The planned nodes that can run an instance. A service that runs on one node is followed through a failover. */
   get #candidates(): readonly string[] {
-    const banned = unreachableNodes(this.#requested.configuration, this.#service.name);
-    return this.#plan.nodes.filter(
-      (node) => !banned.includes(node) && this.#copies.some((one) => one.node === node && one.isAvailable),
-    );
+    const { nodes } = this.#plan;
+    if (this.#service.isCloned) return nodes.filter((node) => this.#isAvailable(node));
+    const { restarted, current } = this.#roll;
+    if (Object.keys(restarted).length > 0) return [];
+    return [
+      this.#copies.find(({ isActive, isAvailable }) => isActive && isAvailable)?.node ??
+        current?.node ??
+        nodes.slice(0, 1),
+    ].flat();
   }
 
   get #requested(): Cib {
     const { cib, procedure } = this.#round;
-    const { name } = this.#service;
-    const { nodes, minUptimeMs } = this.#plan;
-    const { at, calls } = this.#request;
+    const { name, servers, isCloned } = this.#service;
+    const { nodes: planned, minUptimeMs } = this.#plan;
+    const { at, calls, nodes } = this.#request;
     // Records have whole seconds.
     const uptimeSeconds = minUptimeMs === 0 ? 0 : Math.ceil(minUptimeMs / 1000) + 1;
-    const request = { calls, uptimeSeconds, isForced: isForced(procedure) };
-    const facts = { now: at, timeoutMs: attemptsMax * nodes.length * instanceTimeoutMs(this.#plan) };
-    const allowed = procedure.kind === 'deploy' ? withoutDeployBans(cib, name, nodes) : cib;
-    return editing((draft) => requestRoll(draft, name, request, facts))(allowed);
+    const request = { calls, nodes, uptimeSeconds, isForced: isForced(procedure), isSole: planned.length === 1 };
+    const facts = { now: at, timeoutMs: attemptsMax * planned.length * instanceTimeoutMs(this.#plan) };
+    return editing((draft) => requestRestart(draft, isCloned ? [name] : servers, request, facts))(cib);
+  }
+
+  #isAvailable(node: string): boolean {
+    return this.#copies.some((one) => one.node === node && one.isAvailable);
   }
 
   #ask(node: string | undefined): ServiceDecision {
@@ -173,7 +188,9 @@ class RollWatcher {
     const { restarted } = this.#roll;
     const failed = this.#copies.find(
       ({ node, failures, isAvailable, isServing }) =>
-        isAvailable && (failures.some((one) => !known.includes(one)) || (node in restarted && !isServing)),
+        isAvailable &&
+        (!this.#service.isCloned || this.#plan.nodes.length > 1 || this.#plan.nodes.includes(node)) &&
+        (failures.some((one) => !known.includes(one)) || (node in restarted && !isServing)),
     );
     const { stall } = report ?? {};
     const node = failed?.node ?? (stall?.reason === 'failed' ? stall.node : undefined);
@@ -184,9 +201,13 @@ class RollWatcher {
       : { code: 'refused', cause: stall.text };
   }
 
-  #awaitRestart({ node, isActive, isServing }: Copy, report: RollReport | undefined): ServiceDecision {
+  #awaitRestart(
+    { node, isActive, isServing }: Copy,
+    isOutdated: boolean,
+    report: RollReport | undefined,
+  ): ServiceDecision {
     const [round, service] = [this.#round, this.#service];
-    const isWarmingUp = isActive && !isServing && report?.outdated.includes(node) !== true;
+    const isWarmingUp = isActive && !isServing && !isOutdated;
     if (isWarmingUp || !isSettled(round, service.ids) || round.lasted('idle') <= idleMs) return undefined;
     if (awaitsNeededService(round, service.name)) return undefined;
     needRestartable(round.state, service);

@@ -16,14 +16,6 @@ import {
   stopAndRemove,
 } from '@systole/procedures/driven-steps';
 import type { GuardedUnits } from '@systole/procedures/task';
-import {
-  type Endpoints,
-  recordingListeners,
-  recordingReachability,
-  verifyingAddresses,
-  verifyingNewService,
-  verifyingRestored,
-} from './clients.ts';
 import { disabling, type OutsideCopies, restoring, stopping } from './copies-outside.ts';
 import {
   atBest,
@@ -37,7 +29,13 @@ import {
 } from './health.ts';
 import type { ServiceAction, ServiceMemory, ServiceStep } from './memory.ts';
 import { type Pin, pinned } from './pin.ts';
-import { restarting } from './restart.ts';
+import {
+  askingProbes,
+  type Endpoints,
+  recordingBaseline,
+  verifyingAddresses,
+  verifyingRestored,
+} from './reachability.ts';
 import type { RollPlan } from './restart-plan.ts';
 import { restored } from './restoring.ts';
 import { preparingRoll, rolling, rollingBack, withoutRollRequest } from './roll.ts';
@@ -126,7 +124,7 @@ export function additionSteps(addition: ServiceAddition): readonly ServiceStep[]
   });
   const start: readonly ServiceStep[] = [
     ...outside.toReversed().flatMap((copies) => stopping(copies, timeoutMs)),
-    recordingListeners(endpoints),
+    askingProbes(endpoints),
     {
       text: `starting ${name}`,
       isAnnounced: true,
@@ -134,7 +132,7 @@ export function additionSteps(addition: ServiceAddition): readonly ServiceStep[]
       undo: stopAndRemove({ resources: tops, primitives, remove, stopTimeoutMs: timeoutMs }),
     },
     { ...starting(addition), explain },
-    { ...verifyingNewService(endpoints), explain },
+    { ...verifyingAddresses(endpoints), explain },
   ];
   return [checkingChange(change, restoring(outside).map(unlessCreated)), ...disable, ...start];
 }
@@ -175,7 +173,7 @@ export function changeSteps(plan: ServiceChange): readonly ServiceStep[] {
         ];
   const steps = [
     ...act,
-    { ...verifyingAddresses(after.endpoints, before.endpoints.addresses.length === 0), explain },
+    { ...verifyingAddresses(after.endpoints), explain },
     ...finishing,
     announced(atBest(settling(text, [...before.primitives, ...after.primitives]))),
   ];
@@ -183,7 +181,7 @@ export function changeSteps(plan: ServiceChange): readonly ServiceStep[] {
     check,
     roll === undefined ? recordingProblems(name, before.primitives) : preparingRoll(roll, before.primitives),
     markingLogs(name),
-    recordingReachability(before.endpoints),
+    recordingBaseline(before.endpoints),
     ...disable,
     ...(pin === undefined ? steps : pinned(pin, text, steps)),
     ...guarding,
@@ -217,14 +215,11 @@ export function deploySteps(deploy: ServiceDeploy): readonly ServiceStep[] {
   const { endpoints } = deploy;
   const explain = readingLog(endpoints.name);
   const withdraw = { text: `ending the restart of ${endpoints.name}`, edit: withoutRollRequest(endpoints.name) };
-  const restart: ServiceStep =
-    deploy.method === 'roll' ? { ...rolling(deploy), undo: [withdraw], isIrreversible: true } : restarting(deploy);
   return [
-    // Stored positions count this step.
-    { text: `checking ${endpoints.name}`, decide: () => done },
+    askingProbes(endpoints),
     markingLogs(endpoints.name),
-    recordingReachability(endpoints),
-    { ...restart, explain },
+    recordingBaseline(endpoints),
+    { ...rolling(deploy), undo: [withdraw], isIrreversible: true, explain },
     { ...verifyingAddresses(endpoints), explain },
   ];
 }

@@ -19,7 +19,7 @@ import {
   lifting,
   stopAndRemove,
 } from '@systole/procedures/driven-steps';
-import { type Endpoints, recordingListeners, verifyingNewService } from './clients.ts';
+import { askingProbes, type Endpoints, verifyingAddresses } from './reachability.ts';
 import { nodesOf } from './copies.ts';
 import { disabling, type OutsideCopies, restoring, stopping } from './copies-outside.ts';
 import {
@@ -192,7 +192,7 @@ export function setupSteps(setup: VolumeSetup): readonly ServiceStep[] {
     settingAside(setup, source.node, parents),
     importing(setup, source),
     recordingProblems(name, primitives),
-    recordingListeners(endpoints),
+    askingProbes(endpoints),
     {
       text: `starting ${name}`,
       isAnnounced: true,
@@ -206,7 +206,7 @@ export function setupSteps(setup: VolumeSetup): readonly ServiceStep[] {
     },
     ...(existing?.isStarted === true ? [start] : []),
     { ...failingOver(setup, starting(isStarted ? startup : { ...startup, primitives: [volume.primitive] })), explain },
-    ...(existing === undefined ? [{ ...failingOver(setup, verifyingNewService(endpoints)), explain }] : []),
+    ...(existing === undefined ? [{ ...failingOver(setup, verifyingAddresses(endpoints)), explain }] : []),
     announced(awaitingReplication(volume, peer.node)),
     { text: `starting ${name}`, edit: lifting(pin) },
   ];

@@ -14,7 +14,7 @@ import { readValue } from '@systole/language/model/values';
 import { startupOf } from '../definition/change-plan.ts';
 import type { Surveys } from '../definition/preflight.ts';
 import { serviceNamed } from '../parts.ts';
-import { endpointsOf } from '../steps/clients.ts';
+import { endpointsOf } from '../steps/reachability.ts';
 import type { OutsideCopies } from '../steps/copies-outside.ts';
 import type { VolumeSetup } from '../steps/volume-setup.ts';
 import { pinId, withPin, withVolume } from './definition.ts';

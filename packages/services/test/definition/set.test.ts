@@ -16,7 +16,7 @@ import {
 import { outsideCopies } from '../../src/definition/unit-installation.ts';
 import { routeMeta, routeParameter } from '../../src/definition/value-routes.ts';
 import { fitted } from '../../src/recipes/fitted.ts';
-import { endpointsOf } from '../../src/steps/clients.ts';
+import { endpointsOf } from '../../src/steps/reachability.ts';
 import { added, change, node, service, settingsOf, surveyed } from './support.ts';
 
 const create = (line: string, before?: Configuration): Configuration => added(service(line), before).configuration;

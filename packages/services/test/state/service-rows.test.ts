@@ -4,9 +4,7 @@ import type { Cib } from '@systole/cib';
 import { degradedResources } from '@systole/crm';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { collectFindings } from '@systole/diagnostics/findings/findings';
-import { Draft } from '@systole/language/draft/draft';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
-import { banUnreachable } from '@systole/language/edits/placement';
 import { inject } from '@systole/pe';
 import { readCib } from '@systole/status/status-report';
 import { expect, test } from 'vitest';
@@ -110,16 +108,6 @@ test('a hot standby that cannot start an instance without a needed service is de
   expect(collectFindings(status, present.now)).toContainEqual(
     expect.objectContaining({ code: 'standby.blocked', cause: 'it cannot start while wiki is down' }),
   );
-});
-
-test('an instance that a deploy has banned degrades its service until the ban is cleared', () => {
-  const draft = new Draft(shop.configuration);
-  banUnreachable(draft, 'shop', 'n2');
-  const cib = settled({ ...shop, configuration: draft.finish() }, present);
-  expect(serviceIn(cib, 'shop')).toMatchObject({ state: 'degraded', reason: 'failed on n2' });
-  expect(collectFindings(statusOf(cib), present.now).map(({ code }) => code)).toContain('standby.unreachable');
-  const stateAfter = (line: string) => serviceIn(settled(edited(cib, [line]), present), 'shop')?.state;
-  expect([stateAfter('resource clear shop'), stateAfter('resource clear shop n2')]).toEqual(['degraded', 'healthy']);
 });
 
 test('a clone that has all the instances it wants is healthy, wherever it has failed before', () => {

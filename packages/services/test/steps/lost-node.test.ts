@@ -107,9 +107,8 @@ describe.for(samples)('$kind', (sample) => {
   );
 
   test('is continued up to an action of the lost node, and keeps no ban', () => {
-    // No member restarts a resource here, so a deploy gets no further than its restart.
     const reached = new Set(states.map((cib) => progressIn(cib).position)).size;
-    expect(reached).toBe(sample.kind === 'deploy' ? 4 : kinds.stepsOf(sample.kind, sample.input, 'n1')?.length);
+    expect(reached).toBe(kinds.stepsOf(sample.kind, sample.input, 'n1')?.length);
     for (const { cib, lost, name } of cases) {
       const daemons = new Daemons(cib, lost).run();
       // The rollback of `service add` waits for the only node that ran the service before.

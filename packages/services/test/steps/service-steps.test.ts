@@ -1,22 +1,11 @@
 /** The decisions of the service procedures. `test/simulation/service-changes.test.ts` runs them through faults. */
 import type { ServiceListener } from '@systole/api';
-import {
-  type Cib,
-  diff,
-  pendingOperations,
-  reachabilityPrefix,
-  unreachableNodes,
-  withoutOperations,
-  withProcedure,
-} from '@systole/cib';
+import { type Cib, diff, pendingOperations, reachabilityPrefix, withProcedure } from '@systole/cib';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
-import { rolledBack } from '@systole/language/draft/agent-state';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
-import { banUnreachable } from '@systole/language/edits/placement';
 import { inject } from '@systole/pe';
 import { inputOf, newProcedure, progressOf, withProgress } from '@systole/procedures/driven-record';
 import type { NodeSurvey, Reply, Request } from '@systole/procedures/driven-requests';
-import { editing } from '@systole/procedures/driven-steps';
 import { Driver } from '@systole/procedures/driven/driver';
 import { turnIsTaken } from '@systole/procedures/run';
 import { stateOf } from '@systole/procedures/services';
@@ -26,12 +15,9 @@ import { describe, expect, test } from 'vitest';
 import { cluster, edited, fence, names, present } from '../../../status/test/resilience-support.ts';
 import { serviceNamed } from '../../src/parts.ts';
 import { beginDeploy, planRoll } from '../../src/steps/begin-deploy.ts';
-import { loopbackOnly, recordingReachability } from '../../src/steps/clients.ts';
 import { activeNodeOf, copiesOf, startedSince } from '../../src/steps/copies.ts';
 import { fingerprints, linesSince } from '../../src/steps/health.ts';
 import { kinds } from '../../src/steps/kinds.ts';
-import { closedPorts, socketsBefore, withdrawn } from '../../src/steps/listeners.ts';
-import type { ServiceRound } from '../../src/steps/memory.ts';
 import { additionSteps, type ServiceAddition, type ServiceChange } from '../../src/steps/steps.ts';
 
 const web = cluster([
@@ -139,7 +125,7 @@ describe('service add', () => {
   });
 
   test('leaves the units alone in its rollback if another command has created the service meanwhile', () => {
-    const stopped = drive(adding(web, ['n2']), 'n1', answers(names), 'listing the open ports').cib;
+    const stopped = drive(adding(web, ['n2']), 'n1', answers(names), 'checking web').cib;
     const taken = edited(stopped, ['configure primitive new systemd:new']);
     expect(drive(taken, 'n1', answers(names))).toMatchObject({ orders: [], step: 'rolled back' });
   });
@@ -152,63 +138,6 @@ describe('service add', () => {
     expect(warnings).toEqual(
       ['started', 'enabled'].map((verb) => `new was not ${verb} again on n1: the node is offline`),
     );
-  });
-});
-
-test('service set keeps the old address until another node can connect to the new one', () => {
-  const changed = edited(web, ['configure primitive marker ocf:heartbeat:Dummy']);
-  const final = edited(changed, ['configure primitive finished ocf:heartbeat:Dummy']);
-  const after = { ...startup, endpoints: { ...endpoints, addresses: ['10.0.0.101'] } };
-  const input: ServiceChange = {
-    name: 'web',
-    outside: [],
-    change: diff(web, changed),
-    finish: diff(changed, final),
-    running: { before: startup, after },
-  };
-  const run = (closed: string) =>
-    drive(begun(web, 'service-set', input), 'n1', (request) => {
-      const connections = (request.type === 'survey' ? (request.survey.connect ?? []) : []).map((one) => ({
-        ...one,
-        isOpen: one.host !== closed,
-      }));
-      return { surveys: names.map((node) => ({ ...surveyOf(node, '*:80'), connections })) };
-    });
-  expect(run('').cib.configuration).toEqual(final.configuration);
-  const { cib, rollback } = run('10.0.0.101');
-  expect(rollback?.cause).toContain('cannot connect to port 80 of 10.0.0.101');
-  expect(cib.configuration).toEqual(web.configuration);
-});
-
-describe('a survey of clients that fails', () => {
-  const changed = edited(web, ['configure primitive marker ocf:heartbeat:Dummy']);
-  const input: ServiceChange = {
-    name: 'web',
-    outside: [],
-    change: diff(web, changed),
-    running: { before: startup, after: startup },
-  };
-  const failed: Reply = { surveys: [], failures: names.map((node) => ({ node, problem: 'spawn ss ENOENT' })) };
-  const cause = /^cannot test web from other nodes, because listing its sockets failed on n\d: spawn ss ENOENT/;
-  const start = begun(web, 'service-set', input);
-
-  test.each([
-    ['before', web],
-    ['after', changed],
-  ])('%s the change ends the step with its cause', (_, { configuration }) => {
-    const { hasEnded, rollback, cib } = drive(start, 'n1', (_request, now) =>
-      now.configuration.resources.length === configuration.resources.length ? failed : listening(),
-    );
-    expect([hasEnded, rollback?.cause, cib.configuration]).toEqual([
-      true,
-      expect.stringMatching(cause),
-      web.configuration,
-    ]);
-  });
-
-  test('is repeated, because the error may be brief', () => {
-    const replies = [failed, failed];
-    expect(drive(start, 'n1', () => replies.pop() ?? listening())).toMatchObject({ step: 'finished', warnings: [] });
   });
 });
 
@@ -226,7 +155,7 @@ describe('the rollback of service set', () => {
   });
 
   test('restores the configuration of a hot standby whose roll has failed', () => {
-    const roll = { endpoints, nodes: names, minUptimeMs: 0, timeoutMs: 60_000, method: 'roll' } as const;
+    const roll = { endpoints, nodes: names, minUptimeMs: 0, timeoutMs: 60_000 };
     const input: ServiceChange = { name: 'web', change, outside: [], running: { ...running, roll } };
     const { step, cib } = drive(begun(web, 'service-set', input), 'n1', reply);
     expect([step, cib.configuration]).toEqual(['rolled back', web.configuration]);
@@ -343,78 +272,9 @@ test('a deploy that is cancelled withdraws its request', () => {
   expect([ended.step, ended.cib.configuration]).toEqual(['failed', web.configuration]);
 });
 
-describe('a deploy without client probes', () => {
-  const holder = activeNodeOf(stateOf(web, present), serviceNamed(web.configuration, 'web')) ?? '';
-  const [first = '', second] = names.filter((node) => node !== holder);
-
-  const deploying = beginDeploy(web, present, { name: 'web', minUptimeMs: 0 }, author);
-
-  /** `release` says what is wrong with the instances that have been restarted. */
-  function timedDeploy(release: 'good' | 'crashes' | 'private', start: Cib, hasBaseline = true) {
-    const restarted: string[] = [];
-    const reply = (request: Request): Reply => {
-      if (request.type === 'settle') return { settled: settled(request.cib, present) };
-      const isPrivate = (node: string): boolean => release === 'private' && restarted.includes(node);
-      if (!hasBaseline) {
-        const sockets = [{ protocol: 'tcp', address: release === 'private' ? '127.0.0.1' : '*', port: 80 }] as const;
-        return { surveys: restarted.map((node) => ({ ...surveyOf(node), sockets })) };
-      }
-      return { surveys: names.map((node) => surveyOf(node, isPrivate(node) ? '127.0.0.1:80' : '*:80')) };
-    };
-    const restart = (cib: Cib): Cib => {
-      const operations = pendingOperations(cib.configuration);
-      if (operations.length === 0) return cib;
-      const node = cib.status.procedure?.step.split(' ').at(-1) ?? '';
-      restarted.push(node);
-      const configuration = withoutOperations(cib.configuration, operations);
-      const started = settled({ ...settled(cib, present), configuration }, present);
-      const results = release === 'crashes' ? [`web-server_monitor_2000@${node}=7`] : [];
-      const after = inject(started, { results }, present.now);
-      return withProcedure(after.ok ? after.value : expect.unreachable(), cib.status.procedure);
-    };
-    const { cib, step, ms } = drive(start, 'n1', reply, undefined, restart);
-    return { ms, result: { step, restarted, banned: unreachableNodes(cib.configuration, 'web') } };
-  }
-  const deploy = (release: 'good' | 'crashes' | 'private', start = deploying) => timedDeploy(release, start).result;
-
-  test('watches each of the three instances for the minimum uptime', () => {
-    const timed = (minUptimeMs: number) =>
-      timedDeploy('good', beginDeploy(web, present, { name: 'web', minUptimeMs }, author));
-    const [short, long] = [timed(10_000), timed(20_000)];
-    expect([long.result.step, long.ms - short.ms]).toEqual(['finished', 30_000]);
-  });
-
-  test('restarts the node with the address last', () => {
-    expect(deploy('good')).toEqual({ step: 'finished', restarted: [first, second, holder], banned: [] });
-  });
-
-  test('stops at the first instance that fails', () => {
-    expect(deploy('crashes')).toEqual({ step: 'failed', restarted: [first], banned: [] });
-  });
-
-  test('bans the first instance that other nodes cannot reach', () => {
-    expect(deploy('private')).toEqual({ step: 'failed', restarted: [first], banned: [first] });
-  });
-
-  test('stops only a loopback-only release if the active node did not respond at first', () => {
-    expect(timedDeploy('private', deploying, false).result).toEqual({
-      step: 'failed',
-      restarted: [first],
-      banned: [first],
-    });
-    expect(timedDeploy('good', deploying, false).result.step).toBe('finished');
-  });
-
-  test('has its ban kept, and not brought back, by a return to an earlier configuration', () => {
-    const { configuration } = editing((draft) => banUnreachable(draft, 'web', first))(web);
-    expect(rolledBack(configuration, web.configuration, [])).toEqual(configuration);
-    expect(rolledBack(web.configuration, configuration, [])).toEqual(web.configuration);
-  });
-
-  test('watches an instance for longer than its monitor interval', () => {
-    const slow = cluster([fence, 'primitive wiki ocf:heartbeat:Dummy op monitor interval=10s']);
-    expect(planRoll(slow, present, { name: 'wiki' }).minUptimeMs).toBe(13_000);
-  });
+test('a deploy watches an instance for longer than its monitor interval', () => {
+  const slow = cluster([fence, 'primitive wiki ocf:heartbeat:Dummy op monitor interval=10s']);
+  expect(planRoll(slow, present, { name: 'wiki' }).minUptimeMs).toBe(13_000);
 });
 
 test('a deploy is refused while a needed service is down', () => {
@@ -454,37 +314,6 @@ test('the status reports a failed deploy that no command has seen, until the nex
   expect(warningsIn(cib)).toBe('');
 });
 
-describe('a restarted instance', () => {
-  const holder = surveyOf('n1', '0.0.0.0:80', '[::]:80', '*:443', '*:5432', '127.0.0.1:9000');
-  const before = socketsBefore(holder, [holder, surveyOf('n2', '*:80', '*:443', '127.0.0.1:5432')]);
-
-  test.for([
-    ['keeps its ports', 80, '*:80 0.0.0.0:443 [::]:443 127.0.0.1:9000 127.0.0.1:5432', '', ''],
-    ['adds a loopback socket', 80, '127.0.0.1:80 10.0.0.100:80 [::]:80', '', ''],
-    ['moves the checked port to loopback', 80, '127.0.0.1:80 [::]:80', '127.0.0.1:80 [::]:80', ''],
-    ['moves IPv6 to loopback', 80, '0.0.0.0:80 [::1]:80', '', '0.0.0.0:80 [::1]:80'],
-    ['drops IPv6', 80, '0.0.0.0:80', '', '0.0.0.0:80'],
-    ['moves another port to loopback', 80, '*:80 127.0.0.1:443', '127.0.0.1:443', '127.0.0.1:443'],
-    ['has a private check', 9000, '127.0.0.1:9000 *:80', '', ''],
-    ['has a private check, and withdraws a port', 9000, '127.0.0.1:9000 [::1]:80', '[::1]:80', '[::1]:80'],
-  ] as const)('that %s is compared in each address family', ([, checked, sockets, ipv4, ipv6]) => {
-    const after = surveyOf('n2', ...sockets.split(' '));
-    const lost = (['IPv4', 'IPv6'] as const).map((family) => withdrawn(before, [checked], after, family).join(' '));
-    expect(lost).toEqual([ipv4, ipv6]);
-  });
-
-  test('may close a port, which is only reported', () => {
-    const surveys = [surveyOf('n1', '*:80', '*:5432'), surveyOf('n2', '*:80')];
-    expect(surveys.flatMap((one) => withdrawn(before, [80], one, 'IPv4'))).toEqual([]);
-    expect(closedPorts(before, 'n2', surveys)).toEqual([443]);
-  });
-});
-
-test('a new service must not listen only on the loopback interface', () => {
-  expect(loopbackOnly(['*:22'], ['*:22', '127.0.0.1:80'].map(socket))).toEqual(['127.0.0.1:80']);
-  expect(loopbackOnly(['*:22'], ['127.0.0.1:80', '10.0.0.100:80'].map(socket))).toEqual([]);
-});
-
 test("the log of a failure omits an earlier release's lines", () => {
   const lines = ['2026-01-01T10:00:00+0000 old error', '  its trace', '2026-01-01T10:05:00+0000 started', '  more'];
   const since = Date.parse('2026-01-01T10:05:00.600Z');
@@ -492,15 +321,4 @@ test("the log of a failure omits an earlier release's lines", () => {
   expect(linesSince(lines.slice(0, 2), since)).toEqual([]);
   expect(linesSince(['b', 'c', 'new'], since, fingerprints(['a', 'b', 'c']))).toEqual(['new']);
   expect(linesSince(['new'], since, fingerprints(['rotated']))).toEqual(['new']);
-});
-
-test("a port of another program is not expected to survive the service's restart, because that may be restarted too", () => {
-  const recorded = (sockets: NodeSurvey['sockets'] = []): unknown => {
-    const reply = { surveys: names.map((node) => ({ ...surveyOf(node, '*:80', '*:443', '*:5432'), sockets })) };
-    const round = { cib: web, state: stateOf(web, present), reply, addressOf: (node: string) => node };
-    return recordingReachability(endpoints).decide(round as unknown as ServiceRound);
-  };
-  const withPorts = (...IPv4: readonly number[]) => ({ memory: { before: { publicPorts: { IPv4 } } } });
-  expect(recorded([{ protocol: 'tcp', address: '*', port: 443 }])).toMatchObject(withPorts(80, 443));
-  expect(recorded()).toMatchObject(withPorts(80, 443, 5432));
 });

@@ -36,7 +36,7 @@ import { clusterStopsCleanly } from './procedures/s39-cluster-stop.ts';
 import { commandsAreHarmless } from './procedures/s41-careless-commands.ts';
 import { rebootsInTurn } from './procedures/s42-rolling-reboots.ts';
 import { currentCopyStays } from './procedures/s43-only-current-copy.ts';
-import { deploysKeepServing } from './procedures/s74-deploys.ts';
+import { deploysKeepServing, deploysRestartInPlace } from './procedures/s74-deploys.ts';
 import { setupsFinishOrRollBack } from './procedures/s79-database-setups.ts';
 import { joinKeepsQuorum } from './procedures/s80-joins.ts';
 import { oldMachinesStayOut } from './procedures/s81-restore.ts';
@@ -91,6 +91,7 @@ const lawsFor = (settings: ClusterSettings, engine: Engine): readonly Law[] => [
   withoutDuplicates(settings, quorumToStart()),
   withoutDuplicates(settings, oneQuorum(settings)),
   ...oncePerPartition(settings),
+  ...deploysRestartInPlace(settings),
   ...whileAdded(settings, settings.resources.find(({ follows }) => follows !== undefined)?.follows, [
     ...addressFollowsService(settings),
     ...deploysKeepServing(settings),

@@ -78,7 +78,7 @@ export class ServiceCommands {
       unit.isEnabled = action === 'enable' || (unit.isEnabled && action !== 'disable');
       this.#report(machine, unit);
     }
-    return { node: machine.name, isBusy: false, ...this.#ports.survey(machine.id, request) };
+    return { node: machine.name, isBusy: false, listeners: [] };
   }
 
   #report({ id }: Machine, { service, isEnabled, last }: Unit): void {

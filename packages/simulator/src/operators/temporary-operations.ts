@@ -3,7 +3,7 @@ import { type Cib, policyInput } from '@systole/cib';
 import { Draft } from '@systole/language/draft/draft';
 import { moveResource } from '@systole/language/edits/placement';
 import { relocateResources, restartResources } from '@systole/language/edits/restart';
-import { hotStandbysIn, readClusterState, resourceRows } from '@systole/pe';
+import { readClusterState, resourceRows } from '@systole/pe';
 import { SystoleError } from '@systole/kernel';
 import type { OperatorCommand } from '../plan/operator-command.ts';
 import { machineName } from '../world/machines/machine-names.ts';
@@ -23,7 +23,7 @@ export function withOperation(
     else {
       const state = readClusterState(policyInput(cib, 'recorded'), { now, timeZone: 'UTC' });
       const resources = resourceRows(state, { isComplete: true });
-      restartResources(draft, [resource], { now, resources, hotStandbys: hotStandbysIn(state), status: cib.status });
+      restartResources(draft, [resource], { now, resources, status: cib.status });
     }
   } catch (error) {
     if (error instanceof SystoleError) return undefined;

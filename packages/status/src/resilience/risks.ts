@@ -10,13 +10,11 @@ import {
   clusterOption,
   clusterRecoveryClass,
   hasSelfHealingDefault,
-  unreachableNodes,
   volumesOf,
   watchdogTimeoutMs,
 } from '@systole/cib';
 import { promotionRisks } from '@systole/diagnostics/findings/postgresql';
 import { describeHazards, isInformational } from '@systole/diagnostics/findings/unit-hazards';
-import { sh } from '@systole/kernel';
 import { standbyProblems } from '../standby/published-problems.ts';
 import { FencingCoverage } from './fencing-coverage.ts';
 import { listed, type LossFacts, membersIn } from './loss-facts.ts';
@@ -28,7 +26,6 @@ export const risksOf = (facts: LossFacts): readonly WeakPoint[] => [
   ...unprotectedVolumes(facts),
   ...splitBrainWeakPoints(facts),
   ...riskyFenceDevices(facts),
-  ...rejectedReleases(facts),
   ...[...standbyProblems(facts.cib, facts.report.nodes), ...promotionRisks(facts.cib)].map(({ text, fix }) => ({
     text,
     fix,
@@ -61,15 +58,6 @@ const unprotectedVolumes = ({ cib: { configuration }, report }: LossFacts): read
   volumesOf(configuration)
     .flatMap((volume) => splitBrainHazards(configuration, volume, quorumFacts(report)))
     .map(({ text, advice }) => ({ text, fix: advice }));
-
-/** Only a deploy tests whether an instance is reachable, and its release is still installed on the other nodes. */
-const rejectedReleases = ({ cib: { configuration } }: LossFacts): readonly WeakPoint[] =>
-  configuration.resources
-    .filter(({ id, kind }) => kind === 'clone' && unreachableNodes(configuration, id).length > 0)
-    .map(({ id }) => ({
-      text: `an instance of ${id} that has restarted since its failed deploy may be unreachable, and could still get the address`,
-      fix: `install a fixed release, and run: ${sh`systole service deploy ${id}`}`,
-    }));
 
 function riskyFenceDevices({ cib: { configuration } }: LossFacts): readonly WeakPoint[] {
   if (!clusterOption(configuration, 'fencing-enabled')) return [];

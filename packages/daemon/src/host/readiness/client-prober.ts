@@ -13,7 +13,7 @@ import { checkRemotely, type RemoteCheckResult } from '@systole/ra/remote-check'
 const socketsMax = 128;
 
 interface ClientProberParts {
-  readonly sockets: Pick<SocketFinder, 'socketsOf'>;
+  readonly sockets: Pick<SocketFinder, 'socketsOf' | 'socketsBeside'>;
   /** A member's own IP address. */
   readonly addressOf: (node: string) => string | undefined;
   readonly give: (input: ProbeInput) => void;
@@ -43,8 +43,11 @@ export class ClientProber {
     const addresses = (await this.#attempt('addresses', service, () => this.#localAddresses())) ?? [];
     if (effect.type === 'readSockets') {
       const sockets = await this.#attempt('sockets', service, () => this.#parts.sockets.socketsOf(service));
+      const otherSockets = await this.#attempt('other sockets', service, () =>
+        this.#parts.sockets.socketsBeside(service),
+      );
       const nodeAddress = this.#addressOf(effect.node);
-      return { type: 'socketsRead', service, id, addresses, ...defined({ sockets, nodeAddress }) };
+      return { type: 'socketsRead', service, id, addresses, ...defined({ sockets, otherSockets, nodeAddress }) };
     }
     const probeAll = () => Promise.all(effect.targets.map((one) => this.#inTurn(() => this.#probe(one, addresses))));
     const outcomes = (await this.#attempt('probes', service, probeAll)) ?? effect.targets.map(() => 'error' as const);
@@ -111,5 +114,6 @@ function outcomeOf({ connection, outcome, reason }: RemoteCheckResult): ProbeOut
   // A slow server is left to its own health check, which has the timeout that the operator has chosen.
   if (connection !== 'open' || outcome === 'timeout') return connection;
   if (outcome === 'passed') return 'passed';
-  return reason.startsWith('status 4') ? 'denied' : 'rejected';
+  // Anything but a server error may be meant for this request alone, which names another host than a client's would.
+  return reason.startsWith('status 5') ? 'rejected' : 'denied';
 }

@@ -27,7 +27,7 @@ import type { NodeRequest, ClusterQuery } from '@systole/node';
 import { isDriven, restrictedUserOf } from '@systole/procedures/driven-record';
 import { changesRefused } from '@systole/status/disk-problems';
 import type { Backend, Caller } from './backend.ts';
-import { refusalOfFailingRestart } from './failing-restart.ts';
+import { refusalOfRestart } from './failing-restart.ts';
 import { visibleNames, withoutHistories } from './visible-names.ts';
 
 export class CallerAccess {
@@ -226,7 +226,7 @@ export class CallerAccess {
         code: 'refused',
         message: `nothing was changed: ${lost}; free some space or repair the disk`,
       };
-    const answer = (await refusalOfFailingRestart(this.#backend, request)) ?? (await this.#backend.request(request));
+    const answer = (await refusalOfRestart(this.#backend, request)) ?? (await this.#backend.request(request));
     if (answer.ok || answer.code !== 'conflict' || !this.isBound) return answer;
     return { ok: false, code: answer.code, message: answer.message };
   }

@@ -252,7 +252,7 @@ export class DraftActions {
               node: report.node,
               nodes: report.nodes,
               resources: report.resources,
-              ...defined({ hotStandbys: report.hotStandbys, impairedStandbys: report.impairedStandbys }),
+              ...defined({ impairedStandbys: report.impairedStandbys }),
             },
             asksAgents: may === 'configure',
             ...(access.readsAll ? {} : { reader: access.caller }),

@@ -1,33 +1,53 @@
-/** Refuses to restart PostgreSQL servers that would not start again, whichever program asks for it. */
+/** Refuses a restart that cannot succeed, whichever program asks for it. */
 import { postgresqlPairs } from '@systole/admission/lint/postgresql';
 import type { Gathered } from '@systole/api';
 import {
   allPrimitives,
   applyChange,
+  type Cib,
   type Configuration,
   pendingOperations,
+  proceduresIn,
   resourcesWithin,
   restartId,
 } from '@systole/cib';
-import type { Answer } from '@systole/crm';
+import { type Answer, rollsEveryRestart } from '@systole/crm';
 import type { NodeRequest } from '@systole/node';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
 import type { Backend } from './backend.ts';
 
-/** The pairs whose servers are all being restarted. */
+/** The pairs with a server that is being restarted. */
 function restartingPairs(configuration: Configuration): readonly string[] {
   const ids = new Set(
-    pendingOperations(configuration).flatMap(({ kind, node, resources }) =>
-      kind === 'restart' && node === undefined ? resources : [],
-    ),
+    pendingOperations(configuration).flatMap(({ kind, resources }) => (kind === 'restart' ? resources : [])),
   );
   const resources = configuration.resources.flatMap(resourcesWithin).filter(({ id }) => ids.has(id));
   const primitives = new Set(allPrimitives(resources).map(({ id }) => id));
   return postgresqlPairs(configuration).flatMap(({ id }) => (primitives.has(id) ? id : []));
 }
 
-/** A node that does not answer is no reason to refuse, because the restart may be the repair. */
-export async function refusalOfFailingRestart(backend: Backend, request: NodeRequest): Promise<Answer | undefined> {
+/** The restarts and deploys in progress. */
+const restartsIn = ({ configuration, status }: Cib): ReadonlySet<string> =>
+  new Set([
+    ...pendingOperations(configuration).flatMap(({ kind, ids }) => (kind === 'restart' ? ids : [])),
+    ...proceduresIn(status).flatMap(({ kind, runId }) => (kind === 'deploy' ? runId : [])),
+  ]);
+
+/** A DC of the previous release would ignore the request. */
+function refusalDuringUpgrade({ node }: Backend, request: NodeRequest): Answer | undefined {
+  if (request.type !== 'change' || node.controller.supports(rollsEveryRestart)) return undefined;
+  const after = applyChange(node.cib, request.change);
+  if (!after.ok || restartsIn(after.value).isSubsetOf(restartsIn(node.cib))) return undefined;
+  const message =
+    'nothing was restarted, because some nodes still run the previous release of Systole. Finish the upgrade, or use "systole resource stop" and "systole resource start"';
+  return { ok: false, code: 'refused', message };
+}
+
+export const refusalOfRestart = async (backend: Backend, request: NodeRequest): Promise<Answer | undefined> =>
+  refusalDuringUpgrade(backend, request) ?? (await refusalOfFailingRestart(backend, request));
+
+/** Checks that PostgreSQL would start again. A node that does not answer is no reason to refuse, because the restart may be the repair. */
+async function refusalOfFailingRestart(backend: Backend, request: NodeRequest): Promise<Answer | undefined> {
   if (request.type !== 'change' || request.override !== undefined) return undefined;
   const { cib } = backend.node;
   if (!JSON.stringify(request.change.edits).includes(restartId(''))) return undefined;

@@ -18,7 +18,7 @@ async function serverWith(status: number) {
 
 function probe(...targets: readonly ProbeTarget[]): Promise<ProbeInput> {
   return new Promise((give, failed) => {
-    const sockets = { socketsOf: () => Promise.resolve(undefined) };
+    const sockets = { socketsOf: () => Promise.resolve(undefined), socketsBeside: () => Promise.resolve([]) };
     const addressOf = (node: string) => (node === 'n1' ? '127.0.0.1' : undefined);
     new ClientProber({ sockets, addressOf, give, failed }).do({ type: 'probeService', service: 'web', id: 1, targets });
   });

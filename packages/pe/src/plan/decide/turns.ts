@@ -1,4 +1,4 @@
-/** Decides which outdated instances of a hot standby keep running as they are, because it is not their turn. */
+/** Decides which outdated instances restart now, and which keep running as they are, because it is not their turn. */
 import type { RestartReason, Roll, Seat } from '../../constraints/roll.ts';
 import {
   type CloneInstance,
@@ -8,6 +8,7 @@ import {
   primitivesOf,
 } from '../../observe/cluster-state.ts';
 import { hasUnhealthyCopy } from '../../observe/failure-backoff.ts';
+import { restartingTogether } from '../../rolling/requests.ts';
 import type { Situation } from './situation.ts';
 
 export interface Turns {
@@ -17,13 +18,12 @@ export interface Turns {
   readonly restarting: ReadonlyMap<PrimitiveInstance, RestartReason>;
 }
 
-const noTurns: Turns = { waiting: new Set(), restarting: new Map() };
-
 export function turnsIn(situation: Situation): Turns {
   const { state, constraints, targetOf } = situation;
-  if (constraints.rolls.size === 0) return noTurns;
   const waiting = new Set<PrimitiveInstance>();
-  const restarting = new Map<PrimitiveInstance, RestartReason>();
+  const restarting = new Map<PrimitiveInstance, RestartReason>(
+    restartingTogether(state).map((one) => [one, 'requested']),
+  );
   // A trial has only some of the resources.
   for (const roll of new Set(state.roots.flatMap((root) => constraints.rolls.get(root) ?? []))) {
     const clones = new Set([...roll.standbys, ...roll.prerequisites]);

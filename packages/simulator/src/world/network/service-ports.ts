@@ -2,7 +2,6 @@
  * The TCP port of every service that has a floating address, as its own node, the other members and clients find it. All of
  * them are on the clients' network, whatever happens to the heartbeats.
  */
-import type { ServiceSurvey, ServiceSurveyRequest } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
 import type { ProbeEffect, ProbeInput, ProbeOutcome } from '@systole/node';
 import { probeTimeoutMs } from '@systole/node';
@@ -71,28 +70,6 @@ export class ServicePorts {
     const name = this.#services.find(({ servers }) => servers.includes(resourceIdOf(instance)))?.name ?? '';
     if (started?.parameters.value === unreachableRelease || (started && this.#unreachableReleases.has(name)))
       this.#unreachable.add(started);
-  }
-
-  /** The part of a member's survey that is about sockets. */
-  survey(
-    machine: number,
-    { name, connect = [] }: ServiceSurveyRequest,
-  ): Pick<ServiceSurvey, 'listeners' | 'sockets' | 'connections'> {
-    const service = this.#services.find((one) => one.name === name);
-    if (service === undefined) return { listeners: [] };
-    const { sockets = [] } = this.#read(machine, service);
-    const isOpen = (host: string): boolean => {
-      const node = this.#parts.machineOf(host);
-      const holders = this.#parts.machines().filter((one) => this.#runsAll(one, [service.address?.id ?? '']));
-      return (node === undefined ? holders : [node]).some(
-        (to) => this.#connect(machine, to, service, node === undefined) === 'open',
-      );
-    };
-    return {
-      listeners: sockets.map(({ address, port }) => ({ address, port })),
-      sockets,
-      connections: connect.map((one) => ({ ...one, isOpen: isOpen(one.host) })),
-    };
   }
 
   /** Whether any client gets a response. A service without an address is reached wherever it runs. */
