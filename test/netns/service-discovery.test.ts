@@ -156,7 +156,7 @@ describe('service discovery', skipIf(tooSlow, notHere, needs('dpkg-deb', 'setpri
     await expect.poll(status, poll).toContain(`shop could not be recovered, ${need}`);
     expect(await must('n1', 'systole --dry-run node standby n1')).toContain(`shop would stay down, ${need}`);
     await must('n1', 'pkill -KILL -xf "sleep 8888"');
-    await expect.poll(status, poll).toContain('Start api: systole resource start api');
+    await expect.poll(status, poll).toContain('Start api: systole service start api');
     await must('n1', 'systole resource cleanup shop');
     await expect.poll(status, poll).toContain('a prerequisite was stopped on request: api');
     await must('n1', 'systole --wait resource start api');

@@ -1,5 +1,5 @@
 /** Describes an event in one short line, for logs and notifications. */
-import { ResourceNames } from '@systole/api/resource-names';
+import type { ResourceNames } from '@systole/api/resource-names';
 import {
   diskHealthAttribute,
   parseDiskHealth,
@@ -8,11 +8,10 @@ import {
   resilienceAttribute,
 } from '@systole/crm';
 import { declaredDown, describeOutcome, isOnlyByWatchdog } from '@systole/kernel';
-import { maskValue, parseReplication, unreachableAlertPrefix } from '@systole/cib';
+import { maskValue, parseReplication, plainIds, unreachableAlertPrefix } from '@systole/cib';
 import type { NotifiableEvent } from './notifiable-event.ts';
 
 /** Names every resource by its ID. */
-export const plainIds = new ResourceNames([]);
 
 /** Defined if the event reports that a replica is broken, or in sync again. */
 export function replicaChange(

@@ -4,7 +4,7 @@
  */
 import type { ResourceNames } from '@systole/api/resource-names';
 import { diskHealthAttribute, leadsToFencing, notedCause, procedureAttribute, resilienceAttribute } from '@systole/crm';
-import { type Cib, fencingFailures, reachabilityIn, whyNotFenced } from '@systole/cib';
+import { type Cib, commandFor, fencingFailures, plainIds, reachabilityIn, whyNotFenced } from '@systole/cib';
 import {
   confirmedManually,
   declaredDown,
@@ -16,7 +16,7 @@ import {
   withAdvice,
 } from '@systole/kernel';
 import type { AlertsOptions } from './context.ts';
-import { describeEvent, plainIds, reachabilityChange, replicaChange } from './describe-event.ts';
+import { describeEvent, reachabilityChange, replicaChange } from './describe-event.ts';
 import type { NotifiableEvent } from './notifiable-event.ts';
 import { overtakenEvents, type Problems } from './overtaken-events.ts';
 import { urgencyOf } from './urgency.ts';
@@ -245,7 +245,7 @@ function lineOf(event: NotifiableEvent, { cib, hasQuorum, incidentOf, names = pl
       const name = names.of(resource);
       if (hasSucceeded) return { level: 'info', text: `${name} ${successOf(event, names)}` };
       const operation = names.operation(resource, record.operation);
-      const cleanUp = sh`systole resource cleanup ${names.serviceOf(resource)} ${node}`;
+      const cleanUp = commandFor(names, 'cleanup', resource, node);
       const withheld = whyNotFenced(fencingFailures(cib), resource, node);
       if (withheld !== undefined && leadsToFencing(record)) {
         return {
@@ -258,7 +258,7 @@ function lineOf(event: NotifiableEvent, { cib, hasQuorum, incidentOf, names = pl
       return {
         level: isFatal ? 'error' : 'warning',
         text: `${operation} of ${name} on ${node} failed: ${describeOutcome(record)}`,
-        advice: `for details: ${sh`systole explain ${resource}`}; after fixing the cause: ${cleanUp}`,
+        advice: `for details: ${sh`systole explain ${names.serviceOf(resource)}`}; after fixing the cause: ${cleanUp}`,
       };
     }
     case 'outage': {
@@ -266,7 +266,11 @@ function lineOf(event: NotifiableEvent, { cib, hasQuorum, incidentOf, names = pl
       if (event.isOver) return { level: 'info', text };
       const incident = incidentOf?.(event.resource);
       if (incident === undefined)
-        return { level: 'error', text, advice: `for details: ${sh`systole explain ${event.resource}`}` };
+        return {
+          level: 'error',
+          text,
+          advice: `for details: ${sh`systole explain ${names.serviceOf(event.resource)}`}`,
+        };
       const { title, reason, details, next, resources } = incident;
       // The incident may be about another resource, on which this one depends.
       const why = resources[0] === event.resource ? [reason] : [[title, reason].filter(Boolean).join(': ')];

@@ -27,6 +27,8 @@ export interface ActionAnswer {
   readonly sentence: string;
   /** Keys of the actions that must complete first. */
   readonly waitsFor: readonly string[];
+  /** The same actions, with the names of services. */
+  readonly after?: readonly string[];
 }
 
 export interface PlaceAnswer {

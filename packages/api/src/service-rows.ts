@@ -103,8 +103,10 @@ export interface ServiceInstance {
 
 export interface FailoverRequirements {
   readonly recoveryClass: RecoveryClass;
-  /** Absent if the failover waits for nothing. */
+  /** `quorum`, `quorum and fencing` or `quorum and a lease of 2s`. Absent if the failover waits for nothing. */
   readonly waitsFor?: string;
+  /** Fencing is enabled, and the service is not stateless. */
+  readonly needsFencing?: true;
   readonly reason: string;
   /** For a service with `fast-failover`: whether its next failover would begin before its node is fenced. */
   readonly isFast?: boolean;

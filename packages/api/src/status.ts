@@ -1,5 +1,5 @@
 /** The response to `GET /v1/status`, in the format `systole-status/1`. Fields may be added but never removed. */
-import type { InstanceReachability, Procedure, Replication } from '@systole/cib';
+import type { InstanceReachability, Procedure, Replication, ServicePart } from '@systole/cib';
 import type { AvailabilityRecord, Period } from './availability.ts';
 import type { ConsoleNotice } from './console-notice.ts';
 import type { Incident } from './incident.ts';
@@ -343,13 +343,7 @@ export interface NodeRow {
   readonly uncleanReason?: string;
 }
 
-/** What a resource that a `service` command has created is to its service. */
-export interface ServicePart {
-  readonly service: string;
-  readonly kind: 'program' | 'address' | 'data';
-  /** `nginx`, `address`, `data`. Absent for a program that the service's own name describes. */
-  readonly name?: string;
-}
+export type { ServicePart };
 
 export interface ResourceRow {
   /** The resource's name, with an instance number only for unique clone instances. Same as `rsc`. */

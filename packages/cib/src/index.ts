@@ -184,6 +184,13 @@ export * from './configuration/constraint-purpose.ts';
 export { isUnmarkedAddressGroup } from './configuration/service-inference.ts';
 export * from './configuration/service-marks.ts';
 export { addressAgentTypes, attractionsOf } from './configuration/service-members.ts';
+export {
+  type ConstraintMeaning,
+  plainIds,
+  type ResourceNames,
+  type ServicePart,
+} from './configuration/resource-names.ts';
+export * from './configuration/service-parts.ts';
 export * from './configuration/service-sockets.ts';
 export * from './configuration/services.ts';
 export * from './configuration/volumes.ts';

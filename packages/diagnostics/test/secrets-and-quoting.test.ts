@@ -1,4 +1,4 @@
-import { emptyConfiguration } from '@systole/cib';
+import { emptyConfiguration, plainIds } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { diffItems } from '../src/decision/diff.ts';
 import { cleanUp, manage, switchOn } from '../../language/src/edits/remedies.ts';
@@ -24,7 +24,7 @@ test('a diff says which secrets are kept, and which are replaced', () => {
 });
 
 test('suggested commands quote names for the shell', () => {
-  expect([manage('b$(id)'), switchOn('a;id'), cleanUp('web', 'a b')].map(({ command }) => command)).toEqual([
+  expect([manage('b$(id)'), switchOn('a;id'), cleanUp(plainIds, 'web', 'a b')].map(({ command }) => command)).toEqual([
     `systole resource manage 'b$(id)'`,
     `systole node power on 'a;id'`,
     `systole resource cleanup web 'a b'`,

@@ -1,4 +1,4 @@
-/** Looks up a service by the name that an operator has given. */
+/** The timeouts and the volume of a service. */
 import {
   allPrimitives,
   type Configuration,
@@ -6,28 +6,14 @@ import {
   optionValue,
   type Primitive,
   type ServiceParts,
-  servicesOfConfiguration,
   unconditionalValues,
   type Volume,
 } from '@systole/cib';
-import { sh, SystoleError } from '@systole/kernel';
-import { noSuch } from '@systole/language/text/suggest';
+import { sh } from '@systole/kernel';
+import { serviceNamed } from '@systole/language/edits/service';
 import { refused } from '@systole/procedures/run';
 
-/** @throws SystoleError if there is no such service. */
-export function serviceNamed(configuration: Configuration, name: string): ServiceParts {
-  const all = servicesOfConfiguration(configuration);
-  const found = all.find(({ ids }) => ids.includes(name));
-  if (found === undefined)
-    throw noSuch(
-      'service',
-      name,
-      all.map((one) => one.name),
-    );
-  if (found.name !== name)
-    throw new SystoleError('invalid', `${name} is part of the service ${found.name}; specify that name`);
-  return found;
-}
+export { serviceNamed };
 
 /** How long all of a service's resources may take to start, and to stop, on one node. */
 export function operationTimeouts(

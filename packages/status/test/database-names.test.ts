@@ -4,7 +4,6 @@ import { namesIn } from '@systole/api/resource-names';
 import { type Cib, policyInput } from '@systole/cib';
 import { explainResource, renderExplanation } from '@systole/diagnostics/decision/explain';
 import { describeOwnConstraint } from '@systole/diagnostics/decision/own-constraints';
-import { namedReason } from '@systole/diagnostics/decision/part-changes';
 import { describePlan, renderPlan } from '@systole/diagnostics/decision/plan';
 import { withBans } from '@systole/diagnostics/decision/prediction';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
@@ -19,7 +18,7 @@ import { Draft } from '@systole/language/draft/draft';
 import { cleanUpTargets } from '@systole/language/edits/clean-up';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { restartResources } from '@systole/language/edits/restart';
-import { inject, schedule } from '@systole/pe';
+import { describeCause, inject, type Instance, schedule } from '@systole/pe';
 import { expect, test } from 'vitest';
 import { analyzeLosses } from '../src/resilience/losses.ts';
 import { cluster, edited, factsOf, fence, predict, present, volume } from './resilience-support.ts';
@@ -114,7 +113,7 @@ test('an incident names the database, its program and the node', () => {
   expect(incidentsIn(cib, { failures })).toMatchInlineSnapshot(`
     [
       "database's PostgreSQL is running on n1 and n2 after a failure on n1: it stopped unexpectedly",
-      "To clear this warning, run: systole resource cleanup database",
+      "To clear this warning, run: systole service cleanup database",
     ]
   `);
 });
@@ -134,7 +133,7 @@ test('the cleanup that an incident suggests reaches the failed address', () => {
   ];
   expect(incidentsIn(cib, { failures })).toEqual([
     "database's address is running on n1 after a failure on n1: it disappeared",
-    'To clear this warning, run: systole resource cleanup database',
+    'To clear this warning, run: systole service cleanup database',
   ]);
   const { resources } = factsOf(cib).report;
   expect(cleanUpTargets(resources, { resource: 'database' })).toEqual([{ resource: 'pgsql' }, { resource: 'address' }]);
@@ -206,7 +205,7 @@ test('a dry run names services and programs, and its JSON keeps the IDs', () => 
   expect(describePlan(cib, inStandby('n1'), present).plan).toContainEqual({
     kind: 'move',
     resource: 'address',
-    text: 'move address from n1 to n2',
+    text: "move database's address from n1 to n2",
   });
 });
 
@@ -227,13 +226,17 @@ test('a dry run names the parts of a service that it deletes', () => {
   expect(renderPlan(cib, after, present)).toContain("stop shop's haproxy on n1, because it is no longer configured");
 });
 
-test.for([
-  ['it depends on shop-server2:0, which is being stopped', "it depends on shop's shopapp, which is being stopped"],
-  ['wiki-volume:1 cannot be promoted', "wiki's data cannot be mounted"],
-  ['later, after moving address, other away', "later, after moving database's address, other away"],
-  ['its address has changed', 'its address has changed'],
-] as const)('the reason "%s" is shown as "%s"', ([reason, shown]) => {
-  expect(namedReason(reason, 'other', names)).toBe(shown);
+test('a reason names the part of a service that it refers to', () => {
+  const { instanceById } = schedule(policyInput(cib, 'recorded'), present).clusterState;
+  const [program, volume] = ['shop-server2:0', 'wiki-volume:1'].map((id) => instanceById.get(id)) as [
+    Instance,
+    Instance,
+  ];
+  expect(describeCause({ type: 'follows', other: program, verb: 'stop' }, names)).toBe(
+    "it depends on shop's shopapp, which is being stopped",
+  );
+  expect(describeCause({ type: 'lacks', other: volume, verb: 'promote' }, names)).toBe("wiki's data cannot be mounted");
+  expect(describeCause({ type: 'lacks', other: volume, verb: 'promote' })).toBe('wiki-volume:1 cannot be promoted');
 });
 
 test('an explanation names the programs of a service', () => {

@@ -130,7 +130,7 @@ test('a program that does not start is named, with the line of its log that has 
     [
       "site is not running: php8.2-fpm failed to start on n1, n2 and n3",
       "[pool www] cannot get uid for user www",
-      "Retries continue. Fix it on the nodes; to retry now: systole resource cleanup site",
+      "Retries continue. Fix it on the nodes; to retry now: systole service cleanup site",
       "site down: php8.2-fpm is not running",
     ]
   `);
@@ -144,7 +144,7 @@ test('a failed health check is not blamed on the program that it is attached to'
       "site is running on n1, n2 and n3 after a failure on n1",
       "health check failed: no answer in 5000 ms",
       "If it is only slow, allow more time: systole service set site --check-timeout 15s",
-      "It has recovered. To clear this warning now, run: systole resource cleanup site",
+      "It has recovered. To clear this warning now, run: systole service cleanup site",
     ]
   `);
   expect(simpleStatus(statusWith({ 'site-server': stopped }, { failures }), present.now)).toMatchInlineSnapshot(
@@ -157,7 +157,7 @@ test('a crash of one instance names its node', () => {
   expect(screenOf(statusWith({}, { failures }))).toMatchInlineSnapshot(`
     [
       "site's php8.2-fpm is running on n1, n2 and n3 after a failure on n2: it stopped unexpectedly",
-      "It has recovered. To clear this warning now, run: systole resource cleanup site",
+      "It has recovered. To clear this warning now, run: systole service cleanup site",
     ]
   `);
 });
@@ -194,7 +194,7 @@ test("a volume's recovery is described as that of the service", () => {
       [
         "wiki is down: its data failed on n1",
         "the file system has become read-only",
-        "Retries continue. Fix it on n1; to retry now: systole resource cleanup wiki",
+        "Retries continue. Fix it on n1; to retry now: systole service cleanup wiki",
         "waiting for the stop of wiki on n1; next: start of wiki on n2",
         "wiki changing: it is stopping on n1",
       ],
@@ -209,7 +209,7 @@ test("a volume's recovery is described as that of the service", () => {
       [
         "wiki's data is mounted on n2 after a failure on n1",
         "the file system has become read-only",
-        "It has recovered. To clear this warning now, run: systole resource cleanup wiki",
+        "It has recovered. To clear this warning now, run: systole service cleanup wiki",
       ],
     ]
   `);
@@ -262,11 +262,11 @@ test('an alert names services in its text, and keeps the IDs in its fields', () 
   );
   expect(text).toMatchInlineSnapshot(`
     "wiki should be running but is not available on any node
-      → for details: systole explain wiki-server
+      → for details: systole explain wiki
     the replica of wiki's data on n1 is broken: no route
       → for details: systole status
     check of site's php8.2-fpm on n1 failed: not running
-      → for details: systole explain site-server2; after fixing the cause: systole resource cleanup site n1
+      → for details: systole explain site; after fixing the cause: systole service cleanup site n1
     mounted on n1: wiki's data
     started on n1: wiki, site's address, spool"
   `);

@@ -286,7 +286,7 @@ test.for([
   const cib = withAttributeUpdate(configured, { node: 'n1', values: { [leasesAttribute]: lease } });
   const rows = serviceRows(servicesWithData(cib, statusOf(cib).resources), statusOf(cib), present.now);
   const waitsFor = isFast ? 'quorum and a lease of 1s' : 'quorum and fencing';
-  expect(rows[0]?.failover).toEqual({ recoveryClass: 'leased', waitsFor, reason, isFast });
+  expect(rows[0]?.failover).toEqual({ recoveryClass: 'leased', waitsFor, needsFencing: true, reason, isFast });
   const { summary, fastFailovers } = withFastFailovers(summarizeLosses([], []), rows);
   expect(fastFailovers).toEqual(isFast ? ['wiki'] : undefined);
   expect(summary.includes('wiki would not fail over fast')).toBe(lease === null);

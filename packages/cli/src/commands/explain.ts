@@ -39,7 +39,7 @@ export async function explain(context: Context, args: readonly string[]): Promis
   }
   if (!nodes.includes(name)) {
     const names = [...decision.clusterState.instances.map((instance) => instance.configId), ...nodes];
-    throw noSuch('resource or node named', name, names);
+    throw noSuch('service, resource or node named', name, names);
   }
   const answer = explainNode(decision, name);
   context.answer(answer, () =>

@@ -19,6 +19,7 @@ import { extractOptions } from '../shell/command-options.ts';
 const views = [
   'full',
   'brief',
+  'resources',
   'bynode',
   'inactive',
   'ops',
@@ -90,6 +91,7 @@ function viewOf(context: Context, words: readonly string[]): StatusView {
   return {
     hasColours: wantsColours(context.terminal.isTerminal),
     showsInactive: words.includes('full') || words.includes('inactive'),
+    showsResources: words.includes('resources'),
     isByNode: words.includes('bynode'),
     showsFailures: words.includes('failcounts') || words.includes('full'),
     showsFindings: words.some((word) => ['full', 'verbose', 'detail'].includes(word)),

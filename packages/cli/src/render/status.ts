@@ -1,5 +1,5 @@
 /**
- * Renders the status as text: problems and their remedies first, then services, nodes and resources. A healthy cluster needs
+ * Renders the status as text: problems and their remedies first, then services, nodes and hand-written resources. A healthy cluster needs
  * one line for the first part.
  */
 import { styleText } from 'node:util';
@@ -18,12 +18,14 @@ import { formatSpan } from '@systole/diagnostics/text/time';
 import { counted, diagnosticText, listed, printableValues } from '@systole/kernel';
 import { describeCounts } from './services.ts';
 import { table } from './table.ts';
-import { wrap } from './wrap.ts';
+import { defaultColumns, wrap } from './wrap.ts';
 
 export interface StatusView {
   readonly hasColours: boolean;
   /** Also show resources that were stopped deliberately. */
   readonly showsInactive?: boolean;
+  /** Also show the resources that services consist of. */
+  readonly showsResources?: boolean;
   /** Group resources by node. */
   readonly isByNode?: boolean;
   readonly showsFailures?: boolean;
@@ -149,12 +151,12 @@ const serviceStyles: Readonly<Record<ServiceRow['state'], Parameters<Paint>[0]>>
   stopped: 'dim',
 };
 
-/** With more services than this, the healthy ones are only counted. */
-const listedServicesMax = 20;
+/** The lines that the healthy services may take, so that the status of a small cluster fits on a screen of 24 lines. */
+const healthyLinesMax = 10;
 
 function serviceLines({ services = [] }: StatusReport, view: StatusView, paint: Paint): string {
   if (services.length === 0) return '';
-  const listsHealthy = view.isBrief !== true && services.length <= listedServicesMax;
+  const listsHealthy = view.isBrief !== true && services.length <= healthyLinesMax;
   const rows = services
     .filter(({ state }) => view.showsInactive === true || (state === 'healthy' ? listsHealthy : state !== 'stopped'))
     .map((service) => {
@@ -173,7 +175,30 @@ function serviceLines({ services = [] }: StatusReport, view: StatusView, paint: 
       return [name, paint(serviceStyles[state], state), notes.filter(Boolean).join('; ')];
     });
   const heading = `${paint('bold', 'Services')}: ${describeCounts(services)}`;
-  return rows.length === 0 ? heading : `${heading}\n${table(rows, '  ')}`;
+  const columns = view.columns ?? defaultColumns;
+  const isSummarized = !listsHealthy && view.isBrief !== true && view.showsInactive !== true;
+  const lines = [heading, table(rows, '  ', view.columns), isSummarized ? healthyByPlace(services, columns) : ''];
+  return lines.filter((line) => line !== '').join('\n');
+}
+
+/** The names of the healthy services, by the node that serves their clients. Empty if they would fill the screen. */
+function healthyByPlace(services: readonly ServiceRow[], columns: number): string {
+  const byPlace = Map.groupBy(
+    services.filter(({ state }) => state === 'healthy'),
+    ({ addresses, instances }) => {
+      const nodes = instances.filter((one) => isRunning(one) && one.role !== 'replica').map(({ node }) => node);
+      return addresses[0]?.node ?? (nodes.length === 1 ? `${nodes[0]}` : 'several nodes');
+    },
+  );
+  const lines = [...byPlace.keys()].toSorted().map(
+    (place) =>
+      `  on ${place}: ${byPlace
+        .get(place)
+        ?.map(({ name }) => name)
+        .join(' ')}`,
+  );
+  const text = wrap(lines.join('\n'), columns, 4);
+  return text.split('\n').length <= healthyLinesMax ? text : '  To list them, run: systole service list';
 }
 
 function nodeLines(report: StatusReport, paint: Paint): string {
@@ -201,10 +226,12 @@ function nodeState(node: NodeRow, paint: Paint): string {
 /** Lists resources in configuration order, with members indented under their container. */
 function resourceLines(report: StatusReport, view: StatusView, paint: Paint): string {
   if (report.resources.length === 0) return `${paint('bold', 'Resources')}\n  none configured`;
+  const shown = listedResources(report, view);
+  if (shown.length === 0) return '';
   const rows: string[][] = [];
   let within: string | undefined;
   let hidden = 0;
-  for (const resource of report.resources) {
+  for (const resource of shown) {
     if (isHidden(resource, view)) {
       hidden += 1;
       continue;
@@ -223,6 +250,15 @@ function resourceLines(report: StatusReport, view: StatusView, paint: Paint): st
   }
   const more = hidden === 0 ? '' : `\n  ${paint('dim', `${hidden} disabled; use "status full" to show them`)}`;
   return `${paint('bold', 'Resources')}\n${table(rows, '  ')}${more}`;
+}
+
+/** By default, a cluster with services lists neither their parts nor its fence devices. Problems with them are incidents. */
+function listedResources({ resources }: StatusReport, view: StatusView): readonly ResourceRow[] {
+  const handWritten = resources.filter(({ partOf }) => partOf === undefined);
+  const listsAll = view.showsResources === true || view.showsInactive === true || view.showsFindings === true;
+  return listsAll || handWritten.length === resources.length
+    ? resources
+    : handWritten.filter((one) => !isFenceDevice(one));
 }
 
 const isHidden = (resource: ResourceRow, view: StatusView): boolean =>

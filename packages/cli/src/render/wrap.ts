@@ -1,5 +1,8 @@
 /** Word wrapping for terminal output. */
 
+/** The width of tables that are not written to a terminal. */
+export const defaultColumns = 80;
+
 /** With fewer usable columns than this, each line would hold a single word, so wrapping is left to the terminal. */
 const LEAST_COLUMNS = 20;
 

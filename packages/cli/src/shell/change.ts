@@ -123,10 +123,8 @@ export const wantedOfFile = ({ options }: Context, { configuration }: Cib): Want
 
 /** Asks for confirmation if the change would disturb resources other than `own`. */
 export async function isAgreed(context: Context, before: Cib, after: Cib, own: readonly string[]): Promise<boolean> {
-  const { disturbances, namesInPlan } = await import('@systole/diagnostics/decision/plan');
-  const others = disturbances(before, after, present(), namesInPlan(before, after)).filter(
-    ({ resource = '' }) => !own.includes(resource),
-  );
+  const { disturbances } = await import('@systole/diagnostics/decision/plan');
+  const others = disturbances(before, after, present()).filter(({ resource = '' }) => !own.includes(resource));
   if (others.length === 0) return true;
   context.terminal.error(
     `${own.length === 0 ? 'This would' : 'This would also'}:\n${others.map(({ text }) => `  ${text}\n`).join('')}`,

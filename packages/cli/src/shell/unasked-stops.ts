@@ -1,6 +1,6 @@
 /** Refuses a change that would stop a service that it does not ask to stop. */
 import type { Cib } from '@systole/cib';
-import { disturbances, namesInPlan } from '@systole/diagnostics/decision/plan';
+import { disturbances } from '@systole/diagnostics/decision/plan';
 import { forecastOf } from '@systole/diagnostics/outcome/forecast';
 import { type Forecast, type PlannedChange, servicesNamed } from '@systole/diagnostics/outcome/verdict';
 import { withQuorum } from '@systole/cib';
@@ -35,7 +35,7 @@ export async function planChange(
   }
   // An invalid change has a more useful error.
   await admitLocally(before, after, undefined);
-  const steps = disturbances(withQuorum(before, true), withQuorum(after, true), present(), namesInPlan(before, after))
+  const steps = disturbances(withQuorum(before, true), withQuorum(after, true), present())
     .filter(({ resource = '' }) => forecast.stops.includes(resource))
     .map((step) => step.text);
   throw new SystoleError(

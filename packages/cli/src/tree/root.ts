@@ -45,7 +45,7 @@ export const root: Level = {
   children: [
     {
       word: 'status',
-      summary: 'show what is wrong now and how to fix it, then the services, nodes and resources',
+      summary: 'show what is wrong now and how to fix it, then the services and nodes',
       safety: 'read-only',
       usage: ['[VIEW …] [--watch]', 'wait [SECONDS]', 'query RESOURCE {is-state STATE | is-type KIND | get-nodes}'],
       details:
@@ -53,6 +53,7 @@ export const root: Level = {
         'for yes and 1 for no. The views are:\n\n' +
         '  full        list every finding, inactive resources, fail counts and the operation history\n' +
         '  brief       show a short summary\n' +
+        '  resources   also list the resources that services consist of, and the fence devices\n' +
         '  bynode      group resources by node\n' +
         '  inactive    include inactive resources\n' +
         '  ops         include the operation history\n' +
@@ -61,7 +62,19 @@ export const root: Level = {
         '  xml, html   print XML or HTML',
       options: statusOptions,
       arguments: [
-        any('VIEW', ['full', 'brief', 'bynode', 'inactive', 'ops', 'failcounts', 'simple', 'xml', 'wait', 'query']),
+        any('VIEW', [
+          'full',
+          'brief',
+          'resources',
+          'bynode',
+          'inactive',
+          'ops',
+          'failcounts',
+          'simple',
+          'xml',
+          'wait',
+          'query',
+        ]),
       ],
       isRaw: true,
       run: async (context, args) => (await import('../commands/status.ts')).status(context, args),

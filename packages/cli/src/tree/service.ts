@@ -4,6 +4,8 @@ import { logOptions } from '../options/resource-logs.ts';
 import { reloadOptions } from '../options/service-reload.ts';
 import { addOptions, deployOptions, setOptions, verifyOptions } from '../options/service.ts';
 
+const operate = () => import('../commands/service/operate.ts');
+
 export const service: Level = {
   word: 'service',
   summary: 'make a systemd unit, a command or a Compose project highly available, and deploy it',
@@ -71,6 +73,55 @@ export const service: Level = {
       arguments: [one('NAME', 'resource'), any('OPTION', 'text')],
       isRaw: true,
       run: async (context, args) => (await import('../commands/service/set.ts')).set(context, args),
+    },
+    {
+      word: 'start',
+      summary: 'start a service that was stopped',
+      safety: { simulatedAs: 'start' },
+      examples: ['systole --wait service start web'],
+      arguments: [one('NAME', 'resource')],
+      run: async (context, args) => (await operate()).start(context, args),
+    },
+    {
+      word: 'stop',
+      summary: 'stop a service on all nodes, until you start it again',
+      safety: { simulatedAs: 'stop' },
+      examples: ['systole --wait service stop web'],
+      arguments: [one('NAME', 'resource')],
+      run: async (context, args) => (await operate()).stop(context, args),
+    },
+    {
+      word: 'move',
+      summary: 'move a service to a node, or away from its current node',
+      safety: { simulatedAs: 'begin' },
+      details:
+        'For a stateless service, its address moves. For a database, this is a switchover. With DURATION (30min), the ' +
+        'service is pinned for that long. With "keep", it is pinned until you run "service clear".',
+      examples: ['systole service move web n2'],
+      arguments: [one('NAME', 'resource'), optional('NODE', 'node'), optional('DURATION|keep', ['keep'])],
+      run: async (context, args) => (await operate()).move(context, args),
+    },
+    {
+      word: 'clear',
+      aliases: ['unmove'],
+      summary: 'undo a move that pins a service to a node, or keeps it off one',
+      safety: { simulatedAs: 'clear' },
+      arguments: [one('NAME', 'resource'), optional('NODE', 'node')],
+      run: async (context, args) => (await operate()).clear(context, args),
+    },
+    {
+      word: 'cleanup',
+      summary: 'clear the failures of a service, or of everything, so that it can run again',
+      safety: { simulatedAs: 'cleanUp' },
+      arguments: [optional('NAME', 'resource'), optional('NODE', 'node')],
+      run: async (context, args) => (await operate()).cleanUp(context, args),
+    },
+    {
+      word: 'explain',
+      summary: 'explain why a service runs where it does, or why it does not run',
+      safety: 'read-only',
+      arguments: [one('NAME', 'resource'), optional('NODE', 'node')],
+      run: async (context, args) => (await import('../commands/explain.ts')).explain(context, args),
     },
     {
       word: 'deploy',
@@ -186,7 +237,7 @@ export const service: Level = {
     },
     {
       word: 'list',
-      summary: 'list the services with their addresses, their nodes, and what a failover waits for',
+      summary: 'list the services with their addresses, nodes, kind of failover and storage',
       safety: 'read-only',
       arguments: [],
       run: async (context) => (await import('../commands/service/list.ts')).list(context),

@@ -148,6 +148,42 @@ describe('the status', () => {
   });
 });
 
+describe('a cluster of services', () => {
+  const nodes = ['n1', 'n2', 'n3'];
+  const names = Array.from({ length: 50 }, (_, index) => `customer-${index}`);
+  const services = names.map((name, index) => {
+    const at = nodes[index % 3] ?? '';
+    const addresses = [{ resource: `${name}-ip`, ip: `10.0.0.${100 + index}`, node: at }];
+    const instances = [{ node: at, state: 'healthy' } as const];
+    return { name, state: 'healthy', isCloned: false, resources: [name], addresses, instances } as const;
+  });
+  const resources = [
+    ...names.map((name) => resource(`${name}-server`, { within: name, partOf: { service: name, kind: 'program' } })),
+    resource('power', { agent: 'stonith:fence_ipmilan' }),
+  ];
+  const healthy = report({ nodes: nodes.map((name) => node(name)), resources, services });
+
+  test('fits on one screen, and names each of 50 healthy services', () => {
+    const text = renderStatus(healthy, view);
+    const lines = text.trimEnd().split('\n');
+    expect(lines.length).toBeLessThanOrEqual(23);
+    expect(lines.filter((line) => line.length > 80)).toEqual([]);
+    expect(text.split(/\s+/)).toEqual(expect.arrayContaining(names));
+    expect(text).not.toMatch(/-server|Resources/);
+  });
+
+  test('gives a service that is not healthy its own line, before the others', () => {
+    const changed = services.map((one) => (one.name === 'customer-7' ? { ...one, state: 'degraded' as const } : one));
+    expect(renderStatus({ ...healthy, services: changed }, view)).toMatch(/^ {2}customer-7 +degraded .*\n {2}on n1: /m);
+  });
+
+  test('lists hand-written resources, and the others on request', () => {
+    const mixed = { ...healthy, resources: [...resources, resource('legacy')] };
+    expect(renderStatus(mixed, view)).toMatch(/Resources\n {2}legacy +Started +n1\n$/);
+    expect(renderStatus(mixed, { ...view, showsResources: true })).toMatch(/customer-7-server[^]*power/);
+  });
+});
+
 describe('a deliberate state', () => {
   test('is reported without raising an alarm', () => {
     const standby = report({ nodes: [node('n1'), node('n2', { standby: true })] });

@@ -3,6 +3,7 @@ import type { NodeAnswer } from '@systole/api';
 import { formatScore } from '@systole/cib';
 import type { Decision } from '@systole/pe';
 import { explainPlace } from './explain.ts';
+import { namesOf } from './names.ts';
 
 /** Returns the node's state, the actions planned for it, and for each resource whether it runs there or why not. */
 export function explainNode(decision: Decision, name: string): NodeAnswer {
@@ -15,13 +16,18 @@ export function explainNode(decision: Decision, name: string): NodeAnswer {
     const isHere = instance.activeNodes.some((each) => each.name === name);
     const isWanted = place?.node?.name === name;
     if (isHere || isWanted)
-      return [[instance.id, isHere ? 'runs here' : 'would start here', isHere && !isWanted ? 'would move away' : '']];
+      return [
+        [
+          namesOf(decision).of(instance.id),
+          isHere ? 'runs here' : 'would start here',
+          isHere && !isWanted ? 'would move away' : '',
+        ],
+      ];
     const places = instance.activeNodes.map((each) => each.name);
-    const here = node && explainPlace(decision, instance, node);
+    const here = node && explainPlace(decision, instance, node, false);
     const score = here?.score === undefined ? 'not allowed here' : `score ${formatScore(here.score)} here`;
     const elsewhere = places.length === 0 ? 'not running' : `runs on ${places.join(', ')}`;
-    const reasons = (here?.reasons ?? []).map((reason) => reason.trim().replace(/\s+/g, ' '));
-    return [[instance.id, elsewhere, [score, ...reasons].join('; ')]];
+    return [[namesOf(decision).of(instance.id), elsewhere, [score, ...(here?.reasons ?? [])].join('; ')]];
   });
   return { node: name, state, deeds: actions, resources: rows };
 }

@@ -5,6 +5,7 @@
 import { replicationLabel } from '@systole/api/resource-rows';
 import { formatScore, parseReplication, replicationAttribute } from '@systole/cib';
 import {
+  contributionText,
   type Decision,
   describeCause,
   type Instance,
@@ -15,6 +16,7 @@ import {
   topOf,
   whyNotRunning,
 } from '@systole/pe';
+import { namesOf } from './names.ts';
 
 /** Returns undefined if the instance is not promotable or will not run. */
 export function explainPromotion(decision: Decision, instance: PrimitiveInstance): string | undefined {
@@ -27,11 +29,12 @@ export function explainPromotion(decision: Decision, instance: PrimitiveInstance
   const score = scoreOf(decision, unit);
   if (nextRole === 'Promoted') {
     const obstacle = decision.plan.outcomeOf(instance).promote?.obstacle;
-    return `it is chosen for promotion with score ${formatScore(score)}${obstacle === undefined ? '' : `, but ${describeCause(obstacle)}`}`;
+    return `it is chosen for promotion with score ${formatScore(score)}${obstacle === undefined ? '' : `, but ${describeCause(obstacle, namesOf(decision))}`}`;
   }
   if (!instance.isManaged) return 'it is not promoted: the cluster does not manage it';
+  const bar = decision.placement.promotionBars.get(unit);
   const against = [
-    decision.placement.promotionBars.get(unit) ?? [],
+    bar === undefined ? [] : describeCause(bar, namesOf(decision)),
     score < 0
       ? [...negativeLocations(decision, instance, node), ...unscored(instance, node), ...outOfSync(instance, node)]
       : [],
@@ -50,18 +53,23 @@ function promotedOn(decision: Decision, child: Instance): readonly string[] {
   const place = first && decision.placement.places[first.index];
   if (place?.nextRole !== 'Promoted' || place.node === undefined) return [];
   const obstacle = decision.plan.outcomeOf(place.instance).promote?.obstacle;
-  const waits = obstacle === undefined ? '' : ` (which waits because ${describeCause(obstacle)})`;
+  const waits = obstacle === undefined ? '' : ` (which waits because ${describeCause(obstacle, namesOf(decision))})`;
   return [`${place.node.name} with ${formatScore(scoreOf(decision, child))}${waits}`];
 }
 
 /** Lists the location constraints that count against promotion on the node. */
-function negativeLocations({ constraints }: Decision, instance: PrimitiveInstance, node: Node): readonly string[] {
+function negativeLocations(decision: Decision, instance: PrimitiveInstance, node: Node): readonly string[] {
+  const names = namesOf(decision);
   const found: string[] = [];
   for (let holder: Instance | undefined = instance; holder !== undefined; holder = holder.parent) {
-    for (const { role, constraintId, scores } of constraints.locationsOf.get(holder) ?? []) {
+    for (const { role, constraintId, scores } of decision.constraints.locationsOf.get(holder) ?? []) {
       const score = scores.find((one) => one.node === node)?.score ?? 0;
       if (role === 'Promoted' && score < 0)
-        found.push(`location constraint ${constraintId} scores ${formatScore(score)} on that node`);
+        found.push(
+          names.meaningOf(constraintId) === undefined
+            ? `location constraint ${constraintId} scores ${formatScore(score)} on that node`
+            : contributionText({ type: 'location', constraint: constraintId, rule: undefined }, names),
+        );
     }
   }
   return [...new Set(found)];

@@ -1,10 +1,8 @@
 /** Explains why a resource runs where it does and not elsewhere, using the policy engine's own scores. */
-import { formatScore, INFINITY } from '@systole/cib';
+import { commandFor, formatScore, INFINITY, plainIds, type ResourceNames } from '@systole/cib';
 import { describeOutcome } from '@systole/kernel';
-import type { InstanceAnswer, PlaceAnswer } from '@systole/api';
-import { ResourceNames } from '@systole/api/resource-names';
+import type { ActionAnswer, InstanceAnswer, PlaceAnswer } from '@systole/api';
 import {
-  type ActionExplanation,
   type Change,
   contributionText,
   type Decision,
@@ -18,24 +16,30 @@ import {
 } from '@systole/pe';
 import { checkReasons } from './explain-checks.ts';
 import { explainPromotion } from './explain-promotion.ts';
+import { namesOf } from './names.ts';
 
 /**
- * Explains every primitive that an ID refers to: the primitive itself, the instances of a clone or the members of a
- * group.
+ * Explains every primitive that an ID refers to: the primitive itself, the instances of a clone, the members of a
+ * group, or all parts of a service.
  */
 export function explainResource(decision: Decision, id: string): readonly InstanceAnswer[] {
   const { clusterState } = decision;
-  const found = clusterState.instances.filter((instance) => instance.id === id || instance.configId === id);
-  const describePins = pinDescriber(decision.plan);
-  return found
-    .flatMap(primitivesOf)
-    .map((one) => explainInstance(decision, one, one.isManaged ? describePins(one) : []));
+  const names = namesOf(decision);
+  const found = clusterState.instances.filter((one) =>
+    [one.id, one.configId, names.partOf(one.id)?.service].includes(id),
+  );
+  const describePins = pinDescriber(decision.plan, names);
+  return [...new Set(found.flatMap(primitivesOf))].map((one) =>
+    explainInstance(decision, one, one.isManaged ? describePins(one) : []),
+  );
 }
 
 function explainInstance(decision: Decision, instance: PrimitiveInstance, pins: readonly string[]): InstanceAnswer {
   const { clusterState, placement } = decision;
   const place = placement.places[instance.index];
-  const explained = explain(decision, instance.id)?.instances.find((one) => one.instance === instance.id);
+  const explained = explain(decision, instance.id, undefined, namesOf(decision))?.instances.find(
+    (one) => one.instance === instance.id,
+  );
   const where = clusterState.nodes.map((node) => explainPlace(decision, instance, node));
   return {
     resource: instance.id,
@@ -49,15 +53,24 @@ function explainInstance(decision: Decision, instance: PrimitiveInstance, pins: 
   };
 }
 
+/** Scores are aligned in a column of this width. */
+const scoreColumns = 9;
+
 /** Returns a resource's score on one node, and what contributes to it. */
-export function explainPlace(decision: Decision, instance: PrimitiveInstance, node: ClusterNode): PlaceAnswer {
+export function explainPlace(
+  decision: Decision,
+  instance: PrimitiveInstance,
+  node: ClusterNode,
+  isAligned = true,
+): PlaceAnswer {
   const { placement } = decision;
   const scores = placement.places[instance.index]?.scores;
   const score = placement.isAllowed(instance, node) ? scores?.on(node) : undefined;
   const state = nodeReasons(decision, node);
   const here = (scores?.contributionsOn(node) ?? []).filter(({ score: added }) => added !== 0);
   const reasons = here.map(
-    ({ score: added, source }) => `${formatScore(added).padStart(9)}  ${contributionText(source)}`,
+    ({ score: added, source }) =>
+      `${isAligned ? `${formatScore(added).padStart(scoreColumns)} ` : formatScore(added)} ${contributionText(source, namesOf(decision))}`,
   );
   return {
     node: node.name,
@@ -91,7 +104,9 @@ function blockedChange(change: Change | undefined): readonly string[] {
   return [`it needs to ${change.change} but is blocked${because}`];
 }
 
-function obstacles({ clusterState }: Decision, instance: PrimitiveInstance): readonly string[] {
+function obstacles(decision: Decision, instance: PrimitiveInstance): readonly string[] {
+  const { clusterState } = decision;
+  const names = namesOf(decision);
   const found: string[] = [];
   if (
     !clusterState.hasQuorum &&
@@ -108,7 +123,7 @@ function obstacles({ clusterState }: Decision, instance: PrimitiveInstance): rea
   if (instance.isDisabled) {
     found.push(
       isToBeStopped(instance)
-        ? `it is disabled (target-role=Stopped); to start it: systole resource start ${instance.configId}`
+        ? `it is disabled (target-role=Stopped); to start it: ${commandFor(names, 'start', instance.configId)}`
         : `it is kept unpromoted by target-role; to allow promotion: systole resource promote ${topOf(instance, false).configId}`,
     );
   }
@@ -116,7 +131,9 @@ function obstacles({ clusterState }: Decision, instance: PrimitiveInstance): rea
   if (!instance.isManaged && !instance.isMaintenance && !instance.isBlocked)
     found.push(`it is unmanaged; to manage it again: systole resource manage ${instance.configId}`);
   if (instance.isBlocked)
-    found.push(`it is blocked after a failure; fix the cause, then run: systole resource cleanup ${instance.configId}`);
+    found.push(
+      `it is blocked after a failure; fix the cause, then run: ${commandFor(names, 'cleanup', instance.configId)}`,
+    );
   if (instance.hasIgnoredFailure)
     found.push(
       'on-fail=ignore: the cluster treats its failed operation as successful, whether or not the resource is running',
@@ -124,33 +141,15 @@ function obstacles({ clusterState }: Decision, instance: PrimitiveInstance): rea
   if (instance.pending !== undefined)
     found.push(`${instance.pending.operation} on ${instance.pending.node.name} is still in progress`);
   for (const [node, record] of instance.lastFailures)
-    found.push(`${record.operation} failed on ${node.name}: ${describeOutcome(record)}`);
+    found.push(`${names.operation(instance.id, record.operation)} failed on ${node.name}: ${describeOutcome(record)}`);
   return found;
 }
 
-export function renderExplanation(
+export const renderExplanation = (
   answers: readonly InstanceAnswer[],
   onlyNode: string | undefined,
-  names: ResourceNames = new ResourceNames([]),
-): string {
-  return answers.map((answer) => oneExplanation(withNames(answer, names), onlyNode)).join('\n\n');
-}
-
-/** Names the parts of services in the subject and in colocations. Constraints and commands keep their IDs. */
-function withNames(answer: InstanceAnswer, names: ResourceNames): InstanceAnswer {
-  if (names.partOf(answer.resource) === undefined) return answer;
-  const named = (text: string): string =>
-    text
-      .replace(/implicit colocation(?= with )/u, 'it must run')
-      .replace(/implicit colocation: (\S+) is colocated/u, (_text, id: string) => `${names.of(id)} must run`)
-      .replaceAll(/(?<=^|(?:run|together) with )[^\s,;]+/gu, (id) => names.of(id));
-  return {
-    ...answer,
-    resource: names.of(answer.resource),
-    sentence: named(answer.sentence),
-    where: answer.where.map((place) => ({ ...place, reasons: place.reasons.map(named) })),
-  };
-}
+  names = plainIds,
+): string => answers.map((answer) => oneExplanation(answer, onlyNode, names)).join('\n\n');
 
 /** Lists each node with its score and the contributions to it. Nodes with identical results share a line. */
 function nodeLines(answer: InstanceAnswer, onlyNode: string | undefined): readonly string[] {
@@ -172,10 +171,9 @@ function scoreText(score: number | undefined): string {
 }
 
 /** Initial probes are summarized in one line for all nodes, unless they wait for another action. */
-const isFirstProbe = ({ key, waitsFor }: ActionExplanation): boolean =>
-  key.endsWith('_monitor_0') && waitsFor.length === 0;
+const isFirstProbe = ({ key, waitsFor }: ActionAnswer): boolean => key.endsWith('_monitor_0') && waitsFor.length === 0;
 
-function oneExplanation(answer: InstanceAnswer, onlyNode: string | undefined): string {
+function oneExplanation(answer: InstanceAnswer, onlyNode: string | undefined, names: ResourceNames): string {
   const at = answer.nodes.length === 0 ? 'is not running' : `is ${answer.role} on ${answer.nodes.join(', ')}`;
   const moves =
     answer.wanted !== undefined && !answer.nodes.includes(answer.wanted)
@@ -191,12 +189,14 @@ function oneExplanation(answer: InstanceAnswer, onlyNode: string | undefined): s
           `  > probe: its state on ${probed.map(({ node }) => node).join(', ')} is unknown and must be checked before it starts`,
         ];
   const others = answer.actions.filter((action) => !isFirstProbe(action));
-  const actions = others.map(({ operation, sentence, waitsFor }) => {
-    const shown = waitsFor.slice(0, 3).join(', ');
+  const actions = others.map(({ operation, sentence, waitsFor, after: inWords = waitsFor }) => {
+    const shown = inWords.slice(0, 3).join(', ');
     const more = waitsFor.length > 3 ? ` and ${waitsFor.length - 3} more` : '';
     const after = waitsFor.length === 0 ? '' : `; after ${shown}${more}`;
     return `  > ${operation}: ${sentence}${after}`;
   });
   const why = answer.sentence === '' ? [] : [`  ${answer.sentence}`];
-  return [`${answer.resource} ${at}${moves}`, ...why, ...obstacles, ...nodes, ...probes, ...actions].join('\n');
+  return [`${names.of(answer.resource)} ${at}${moves}`, ...why, ...obstacles, ...nodes, ...probes, ...actions].join(
+    '\n',
+  );
 }

@@ -1,12 +1,10 @@
 /** Previews a configuration change: the statements that differ, and the actions that the cluster would take. */
-import { ResourceNames } from '@systole/api/resource-names';
-import { type Cib, policyInput, resourceIdOf } from '@systole/cib';
+import { type Cib, configuredNames, plainIds, policyInput, resourceIdOf, type ResourceNames } from '@systole/cib';
 import { type Change, type Decision, laterChanges, schedule, summarize } from '@systole/pe';
 import { fromConfiguration, type Item } from '@systole/language/model/items';
 import { readValue } from '@systole/language/model/values';
-import { configuredNames } from '../findings/part-names.ts';
 import { changedStatements, diffItems } from './diff.ts';
-import { namedReason, partChangeText } from './part-changes.ts';
+import { partChangeText } from './part-changes.ts';
 
 /** The time for which the policy engine plans. */
 export interface Present {
@@ -20,13 +18,11 @@ export interface Present {
 export const namesInPlan = (before: Cib, after: Cib): ResourceNames =>
   configuredNames(before.configuration, after.configuration);
 
-const plainIds = new ResourceNames([]);
-
 /** Renders the configuration diff, followed by the resulting actions. */
 export function renderPlan(before: Cib, after: Cib, present: Present): string {
   const text = diffItems(fromConfiguration(before.configuration), fromConfiguration(after.configuration));
   const names = namesInPlan(before, after);
-  const changes = plannedChanges(after, present).map((change) => changeText(change, after, names));
+  const changes = plannedChanges(after, present, names).map((change) => changeText(change, after, names));
   const isFile = after.configuration.nodes.length > 0 && after.status.nodes.length === 0;
   const nothing = isFile
     ? 'no actions can be predicted, because this CIB has no status section'
@@ -39,19 +35,29 @@ export function renderPlan(before: Cib, after: Cib, present: Present): string {
 export function describePlan(before: Cib, after: Cib, present: Present) {
   const [old, now] = [fromConfiguration(before.configuration), fromConfiguration(after.configuration)];
   const changes = changedStatements(old, now);
+  const names = namesInPlan(before, after);
   return {
     changed: changes.length > 0,
     changes,
     diff: diffItems(old, now),
-    plan: plannedChanges(after, present).map((change) => describeChange(change, after)),
+    plan: plannedChanges(after, present, names).map((change) => describeChange(change, after, names)),
   };
 }
 
-export const plannedChanges = (cib: Cib, { now, timeZone }: Present): readonly Change[] =>
-  changesIn(schedule(policyInput(cib, 'recorded'), { now, timeZone }));
+export const plannedChanges = (
+  cib: Cib,
+  { now, timeZone }: Present,
+  names = configuredNames(cib.configuration),
+): readonly Change[] => changesIn(schedule(policyInput(cib, 'recorded'), { now, timeZone }), names);
 
 /** The changes of the next transition, and the rest of any rolling restart. */
-export const changesIn = (decision: Decision): readonly Change[] => [...summarize(decision), ...laterChanges(decision)];
+export const changesIn = (decision: Decision, names: ResourceNames): readonly Change[] => [
+  ...summarize(decision, names),
+  ...laterChanges(decision, names),
+];
+
+/** Two plans have the same change if these fields are equal, whatever the reason. */
+export const changeKey = ({ reason: _reason, ...fields }: Change): string => JSON.stringify(fields);
 
 /** The kinds of change that a service's clients would notice. */
 const disturbing = new Set<Change['change']>([
@@ -77,7 +83,11 @@ export interface DescribedChange {
   readonly text: string;
 }
 
-export const describeChange = (change: Change, cib: Cib, names?: ResourceNames): DescribedChange => ({
+export const describeChange = (
+  change: Change,
+  cib: Cib,
+  names = configuredNames(cib.configuration),
+): DescribedChange => ({
   kind: change.change,
   resource: change.rsc === undefined ? undefined : resourceIdOf(change.rsc),
   node: change.node,
@@ -87,22 +97,18 @@ export const describeChange = (change: Change, cib: Cib, names?: ResourceNames):
 export const textsOf = (changes: readonly DescribedChange[]): readonly string[] => changes.map(({ text }) => text);
 
 /** Returns the actions that would interrupt running resources, except those that would happen without the change. */
-export function disturbances(
-  before: Cib,
-  after: Cib,
-  present: Present,
-  names?: ResourceNames,
-): readonly DescribedChange[] {
-  const anyway = new Set(plannedChanges(before, present).map((change) => changeText(change, before)));
-  return plannedChanges(after, present)
+export function disturbances(before: Cib, after: Cib, present: Present): readonly DescribedChange[] {
+  const names = namesInPlan(before, after);
+  const anyway = new Set(plannedChanges(before, present, plainIds).map(changeKey));
+  return plannedChanges(after, present, names)
     .filter(isDisturbing)
-    .filter((change) => !anyway.has(changeText(change, after)))
+    .filter((change) => !anyway.has(changeKey(change)))
     .map((change) => describeChange(change, after, names));
 }
 
 /** Describes a planned change. If `cib` is given, a stop is explained in terms of its configuration. Without `names`, it has the IDs. */
 export function changeText(change: Change, cib?: Cib, names: ResourceNames = plainIds): string {
-  const reason = reasonText(change, cib, names);
+  const reason = reasonText(change, cib);
   const blocked = change.blocked === true ? ' (blocked)' : '';
   if (change.change === 'fence') return `fence ${change.node ?? ''} (${change.fence ?? ''})${reason}`;
   const part = names.partOf(change.rsc ?? '');
@@ -116,9 +122,9 @@ export function changeText(change: Change, cib?: Cib, names: ResourceNames = pla
   return `${change.change} ${change.rsc ?? ''}${where}${blocked}${reason}`;
 }
 
-function reasonText(change: Change, cib: Cib | undefined, names: ResourceNames): string {
+function reasonText(change: Change, cib: Cib | undefined): string {
   const why = (cib && whyStopped(change, cib)) ?? change.reason;
-  return why === undefined ? '' : `, because ${namedReason(why, change.rsc ?? '', names)}`;
+  return why === undefined ? '' : `, because ${why}`;
 }
 
 /** A plan may stop thousands of resources, and each is looked up. */

@@ -13,6 +13,7 @@ import {
 } from '@systole/pe';
 import { isKnownToRun, type Service } from '@systole/pe/services';
 import { isOutOfSync, type Replica, replicasIn } from '../findings/replicas.ts';
+import { namesOf } from './names.ts';
 import { checkTestedBy, nodeChecks, withPassingChecks } from './node-checks.ts';
 import { describeOwnConstraint } from './own-constraints.ts';
 import type { Present } from './plan.ts';
@@ -236,18 +237,17 @@ function afterTransition(cib: Cib, when: Planning): Cib {
 }
 
 function causeOf(decision: Decision, resource: string, lostNode: string): Pick<StrandedCause, 'held' | 'obstacles'> {
-  const instances = explain(decision, resource)?.instances ?? [];
+  const instances = explain(decision, resource, undefined, namesOf(decision))?.instances ?? [];
   const affected = instances.find(({ before }) => before.nodes.includes(lostNode)) ?? instances[0];
   const { held = [], nodes = [], after } = affected ?? {};
   const candidates = after?.node === undefined ? nodes.filter(({ node }) => node !== lostNode) : [];
   const { configuration } = decision.clusterState.cib;
   const obstacles = candidates.flatMap(
-    ({ node, sentence, obstacle: reason = sentence, contributions }): readonly Obstacle[] => {
+    ({ node, sentence, obstacle = `${node}: ${sentence}`, contributions }): readonly Obstacle[] => {
       const [worst] = contributions.filter(({ score }) => score < 0).toSorted((a, b) => a.score - b.score);
       if (worst?.type === 'limit') return [];
       const { type, constraint } = worst ?? {};
-      const cause = describeOwnConstraint(configuration, resource, node, constraint) ?? reason;
-      const text = cause.split(' ').includes(node) ? cause : `${node}: ${cause}`;
+      const text = describeOwnConstraint(configuration, resource, node, constraint) ?? obstacle;
       const check = checkTestedBy(decision.clusterState, constraint ?? '', node)?.resource;
       return [{ node, text, ...defined({ type, constraint, check }) }];
     },

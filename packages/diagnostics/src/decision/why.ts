@@ -1,6 +1,6 @@
 /** Answers the console's "why" question: a placement explanation with remedies for its obstacles. */
 import type { Remedy, InstanceAnswer, Why } from '@systole/api';
-import { type Cib, isTemporary, policyInput, temporaryConstraint } from '@systole/cib';
+import { type Cib, configuredNames, isTemporary, policyInput, temporaryConstraint } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
 import { type Decision, schedule } from '@systole/pe';
 import { didYouMean } from '@systole/language/text/suggest';
@@ -39,16 +39,17 @@ function remediesOf(
   const instance = clusterState.instances.find(({ id }) => id === resource);
   if (instance?.kind !== 'primitive') return {};
   const name = instance.configId;
+  const names = configuredNames(configuration);
   const leftover = configuration.constraints.find(
     (one) => one.kind === 'location' && one.resource === name && isTemporary(one.id),
   );
   const remedies: readonly Remedy[] = [
-    ...(instance.isDisabled ? [start(name)] : []),
+    ...(instance.isDisabled ? [start(names, name)] : []),
     ...(instance.isManaged || instance.isBlocked || instance.isMaintenance ? [] : [manage(name)]),
-    ...(instance.isBlocked || instance.lastFailures.size > 0 ? [cleanUp(name)] : []),
+    ...(instance.isBlocked || instance.lastFailures.size > 0 ? [cleanUp(names, name)] : []),
     ...(leftover === undefined
       ? []
-      : [removeConstraint(temporaryConstraint(leftover.id)?.isBan === true ? 'ban' : 'preference', name)]),
+      : [removeConstraint(names, temporaryConstraint(leftover.id)?.isBan === true ? 'ban' : 'preference', name)]),
   ];
   return remedies.length === 0 ? {} : { cures: remedies.slice(0, 2) };
 }

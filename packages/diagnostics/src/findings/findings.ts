@@ -1,6 +1,7 @@
 /** Derives findings from a status report: what is wrong with the cluster, why, and how to fix it. */
 import type { StatusReport, StatusFinding } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
+import { commandFor } from '@systole/cib';
 import { listed, printable, sh } from '@systole/kernel';
 import { endMaintenance, startAll, removeConstraint } from '@systole/language/edits/remedies';
 import { formatSpan, formatTime } from '../text/time.ts';
@@ -191,12 +192,13 @@ function changeFindings(report: StatusReport): readonly StatusFinding[] {
 
 const multipleActiveFindings = ({ ranTwice = [], resources }: StatusReport): readonly StatusFinding[] =>
   ranTwice.map(({ resource, nodes, at, isHarmless, externalStarts }) => {
-    const name = namesIn({ resources }).of(resource);
+    const names = namesIn({ resources });
+    const name = names.of(resource);
     const text = `${name} ran on ${nodes.join(' and ')} at the same time (split brain)`;
-    const history = `to see what happened: ${sh`systole history resource ${resource}`}`;
+    const history = `to see what happened: ${sh`systole history resource ${names.serviceOf(resource)}`}`;
     const common = { code: 'resource.twice', since: at * 1000, about: { resource }, cures: [] };
     if (isHarmless === true) return { ...common, level: 'note', text, advice: history };
-    const advice = `check its data; ${history}; afterwards, clear this error: ${sh`systole resource cleanup ${resource}`}`;
+    const advice = `check its data; ${history}; afterwards, clear this error: ${commandFor(names, 'cleanup', resource)}`;
     const { agent = '' } = resources.find(({ id }) => id === resource) ?? {};
     const isExplained = externalStarts !== undefined && (externalStarts.length > 0 || !agent.startsWith('lsb:'));
     if (isExplained) {
@@ -206,7 +208,7 @@ const multipleActiveFindings = ({ ranTwice = [], resources }: StatusReport): rea
         level: 'warning',
         text: `${name} was started outside the cluster, and ran on ${nodes.join(' and ')} at the same time`,
         ...(externalStarts.length === 0 ? {} : { cause: printable(externalStarts.join('; ')) }),
-        advice: `if the copies share data, check it; ${prevention}to clear this warning: ${sh`systole resource cleanup ${resource}`}`,
+        advice: `if the copies share data, check it; ${prevention}to clear this warning: ${commandFor(names, 'cleanup', resource)}`,
       };
     }
     if (agent.startsWith('lsb:'))
@@ -281,9 +283,10 @@ function moveNotes(report: StatusReport, { leftovers }: FindingFacts): readonly 
   }));
   if (transition.state !== 'idle') return notes;
   const kept = leftovers.filter(({ isBan }) => !isBan);
+  const names = namesIn(report);
   if (groupNames(kept.map(({ id }) => id)).length < kept.length) {
-    const text = `constraints from earlier moves are still in effect: ${listed(kept.map(({ id }) => id))}`;
-    const advice = 'to remove one: systole resource clear RESOURCE';
+    const text = `earlier moves still pin ${listed(kept.map(({ resource }) => names.serviceOf(resource)))}`;
+    const advice = `to undo the first: ${commandFor(names, 'clear', kept[0]?.resource ?? '')}`;
     return [...notes, { code: 'move.leftover', level: 'note', text, advice, about: {}, cures: [] }];
   }
   return [
@@ -291,9 +294,9 @@ function moveNotes(report: StatusReport, { leftovers }: FindingFacts): readonly 
     ...kept.map(({ id, resource, node }): StatusFinding => ({
       code: 'move.leftover',
       level: 'note',
-      text: `${id} from an earlier move still pins ${resource}${node === undefined ? '' : ` to ${node}`}`,
+      text: `${names.isOfService(resource) ? '' : `${id} from `}an earlier move still pins ${names.of(resource)}${node === undefined ? '' : ` to ${node}`}`,
       about: { resource },
-      cures: [removeConstraint('preference', resource)],
+      cures: [removeConstraint(names, 'preference', resource)],
     })),
   ];
 }

@@ -47,6 +47,6 @@ export function healthCheckFinding({ resource, node, reason, healthCheck }: Row,
     cause: reason,
     advice: likelyCause,
     about,
-    cures: [cleanUp(name)],
+    cures: [cleanUp(names, name)],
   };
 }

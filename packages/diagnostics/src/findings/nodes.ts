@@ -1,6 +1,7 @@
 /** Findings about nodes: failures, and temporary states such as standby that should not be forgotten. */
 import type { NodeRow, StatusReport, StatusFinding } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
+import { plainIds } from '@systole/cib';
 import { defined, listed, sh } from '@systole/kernel';
 import { cleanUp, endNodeMaintenance, endStandby, switchOn } from '@systole/language/edits/remedies';
 import type { FindingFacts } from './facts.ts';
@@ -71,7 +72,7 @@ function guestFindings({ name, machine = name, state }: NodeRow, { failures }: S
       ...(last === 0 ? {} : { since: last * 1000 }),
       advice: `make sure that systole-remote starts when ${machine} boots (docs/how-to/remote-nodes.md)`,
       about: { node: name, resource: machine },
-      cures: [cleanUp(name)],
+      cures: [cleanUp(plainIds, name)],
     },
   ];
 }
@@ -110,15 +111,18 @@ const lostWithoutState = ({ name }: NodeRow, { departures }: FindingFacts): Stat
 });
 
 /** This kind of standby ends when the failure is cleaned up; `node online` has no effect on it. */
-function standbyByFailure({ name }: NodeRow, { failures }: StatusReport): StatusFinding {
-  const failed = [...new Set(failures.filter(({ node }) => node === name).map(({ resource }) => resource))];
+function standbyByFailure({ name }: NodeRow, report: StatusReport): StatusFinding {
+  const names = namesIn(report);
+  const failed = [
+    ...new Set(report.failures.filter(({ node }) => node === name).map(({ resource }) => names.serviceOf(resource))),
+  ];
   return {
     code: 'node.standby',
     level: 'warning',
     text: `node ${name} is in standby`,
     cause: 'an operation with on-fail=standby failed there',
     about: { node: name },
-    cures: failed.slice(0, 2).map((resource) => cleanUp(resource, name)),
+    cures: failed.slice(0, 2).map((resource) => cleanUp(names, resource, name)),
   };
 }
 

@@ -2,7 +2,7 @@
 import type { FailureRow, ResourceRow, StatusReport, StatusFinding } from '@systole/api';
 import { namesIn, type ResourceNames } from '@systole/api/resource-names';
 import { isFenceDevice } from '@systole/api/resource-rows';
-import { resourceIdOf } from '@systole/cib';
+import { commandFor, resourceIdOf } from '@systole/cib';
 import { listed, sh, unavailableCause } from '@systole/kernel';
 import { cleanUp, commandOf, endResourceMaintenance, manage, removeConstraint } from '@systole/language/edits/remedies';
 import { isKnownToRun, servicesOf } from '@systole/pe/services';
@@ -71,7 +71,7 @@ function withheldFinding(
     ...sinceOf(failure),
     advice: `fix the cause or stop it manually on ${node}, then clean it up; to fence the node anyway: ${commandOf({ act: 'fence', node, action: 'reboot' })}`,
     about: { resource: name, node },
-    cures: [cleanUp(name, node)],
+    cures: [cleanUp(names, name, node)],
   };
 }
 
@@ -92,7 +92,7 @@ function findingsForResource(
   const isSeveral = nodes.length > 1 && !flags.includes('migrating') && role !== 'Stopped';
   if (isSeveral && !isDevice && !isCopy(resource, instances)) {
     const text = `${subject} is active on multiple nodes: ${nodes.join(', ')}`;
-    const advice = sh`systole explain ${id}`;
+    const advice = sh`systole explain ${names.serviceOf(id)}`;
     return [{ code: 'resource.several', level: 'error', text, advice, about: { resource: name }, cures: [] }];
   }
   // Clone instances may have failed on several nodes for different reasons, so prefer this instance's node.
@@ -110,8 +110,8 @@ function findingsForResource(
     about: { resource: name, ...(node === undefined ? {} : { node }) },
     cures: [
       resource.parts === undefined || latest === undefined
-        ? cleanUp(id, nodes.length === 1 ? nodes[0] : undefined)
-        : cleanUp(latest.resource, latest.node),
+        ? cleanUp(names, id, nodes.length === 1 ? nodes[0] : undefined)
+        : cleanUp(names, latest.resource, latest.node),
     ],
   };
   if (flags.includes('blocked')) {
@@ -121,7 +121,7 @@ function findingsForResource(
         ...rest,
         code: 'resource.blocked',
         text,
-        advice: `fix the cause first; for details: ${sh`systole explain ${id}`}`,
+        advice: `fix the cause first; for details: ${sh`systole explain ${names.serviceOf(id)}`}`,
       },
     ];
   }
@@ -151,7 +151,7 @@ export function logCommand(resource: string, { agent = '', partOf }: Pick<Resour
   if (partOf?.kind === 'program') return sh`systole service logs ${partOf.service}`;
   return /^(?:systemd:|service:|lsb:|ocf:systole:command$)/.test(agent)
     ? sh`systole resource logs ${resource}`
-    : sh`systole history resource ${resource}`;
+    : sh`systole history resource ${partOf?.service ?? resource}`;
 }
 
 const logAdvice = (row: ResourceRow, node: string | undefined): string =>
@@ -210,7 +210,7 @@ function failureFinding(
         ? executorAdvice
         : logAdvice({ ...resource, id }, node),
     about: { resource: resourceIdOf(resource.id), node },
-    cures: [cleanUp(id, node)],
+    cures: [cleanUp(names, id, node)],
   };
 }
 
@@ -246,23 +246,27 @@ function unplacedFindings(report: StatusReport, facts: FindingFacts): readonly S
       code: 'resource.nowhere',
       level: 'warning',
       text: isEmpty ? `${inside} is not running in ${name}` : `${are(report, names)} not running`,
-      ...(isAlone && ban !== undefined ? { cause: `${ban.id} bans it from ${ban.node ?? 'a node'}` } : {}),
+      ...(isAlone && ban !== undefined
+        ? {
+            cause: `${namesIn(report).isOfService(name) ? 'it is banned' : `${ban.id} bans it`} from ${ban.node ?? 'a node'}`,
+          }
+        : {}),
       ...(names.every((each) => rows.get(each)?.flags.includes('locked'))
         ? {
             cause: `waiting for a node that was shut down (shutdown-lock); to release: ${sh`systole resource refresh ${name}`}`,
           }
         : {}),
       ...(since === undefined ? {} : { since }),
-      advice: `for details: ${sh`systole explain ${configured(report, name)}`}${handOver}`,
+      advice: `for details: ${sh`systole explain ${namesIn(report).serviceOf(configured(report, name))}`}${handOver}`,
       ...(isAlone && awaitedDataNode(report, facts, name)),
       about: isAlone ? { resource: name } : {},
       cures: [
-        ...(isAlone && ban !== undefined ? [removeConstraint('ban', name)] : []),
+        ...(isAlone && ban !== undefined ? [removeConstraint(namesIn(report), 'ban', name)] : []),
         ...(isAlone && isUnmanaged ? [manage(configured(report, name))] : []),
       ],
     };
   });
-  return [...nowhere, ...ticketNotes(idle.filter(awaitsTicket)), ...timeRuleNotes(idle)];
+  return [...nowhere, ...ticketNotes(report, idle.filter(awaitsTicket)), ...timeRuleNotes(report, idle)];
 }
 
 function are(report: StatusReport, ids: readonly string[]): string {
@@ -276,18 +280,18 @@ const aboutToStart = ({ transition: { remaining = [] } }: StatusReport): readonl
 const awaitsTicket = ({ flags }: ResourceRow): boolean => flags.includes('awaits-ticket');
 
 /** Waiting for a ticket is only a note, because it is the normal state at all sites but one. */
-const ticketNotes = (waiting: readonly ResourceRow[]): readonly StatusFinding[] =>
+const ticketNotes = (report: StatusReport, waiting: readonly ResourceRow[]): readonly StatusFinding[] =>
   [...Map.groupBy(waiting, ({ ticket }) => ticket)].map(([ticket, rows]) => {
     const names = [...new Set(rows.map(({ id }) => resourceIdOf(id)))];
-    const text = `${listed(names)} ${names.length === 1 ? 'is' : 'are'} waiting for ticket ${ticket}, which is not active at this site`;
+    const text = `${are(report, names)} waiting for ticket ${ticket}, which is not active at this site`;
     return { code: 'ticket.awaited', level: 'note', text, about: {}, cures: [] };
   });
 
-const timeRuleNotes = (stopped: readonly ResourceRow[]): readonly StatusFinding[] =>
+const timeRuleNotes = (report: StatusReport, stopped: readonly ResourceRow[]): readonly StatusFinding[] =>
   [...Map.groupBy(stopped, ({ timeRule }) => timeRule)].flatMap(([timeRule, rows]) => {
     if (timeRule === undefined) return [];
     const names = [...new Set(rows.map(({ id }) => resourceIdOf(id)))];
-    const text = `${listed(names)} ${names.length === 1 ? 'is' : 'are'} stopped by the time rule of location ${timeRule}`;
+    const text = `${are(report, names)} stopped by the time rule of location ${timeRule}`;
     return { code: 'resource.outsideTimeRule', level: 'note', text, about: {}, cures: [] };
   });
 
@@ -328,7 +332,7 @@ function unpromotedFindings(report: StatusReport, facts: FindingFacts): readonly
           : `${namesIn(report).of(clone)} is not mounted on any node`,
       ...(stale.length > 0
         ? { cause: 'no replica is in sync', advice: stalePromotionAdvice(clone, stale, report) }
-        : { advice: `for details: ${sh`systole explain ${clone}`}` }),
+        : { advice: `for details: ${sh`systole explain ${namesIn(report).serviceOf(clone)}`}` }),
       about: { resource: clone },
       cures: [],
     };
@@ -345,8 +349,8 @@ function unpromotedFindings(report: StatusReport, facts: FindingFacts): readonly
     return {
       ...finding,
       cause: `it is banned from ${nodes}, and no other replica is in sync`,
-      advice: `remove the ban: ${sh`systole resource clear ${resource}`}`,
-      cures: [removeConstraint('ban', resource)],
+      advice: `remove the ban: ${commandFor(namesIn(report), 'clear', resource)}`,
+      cures: [removeConstraint(namesIn(report), 'ban', resource)],
     };
   });
 }

@@ -1,6 +1,6 @@
 /** One incident for resources that failed in the same way, together with the services that are stopped because of it. */
 import type { FailureRow, Incident, StatusFinding } from '@systole/api';
-import { resourceIdOf } from '@systole/cib';
+import { commandFor, resourceIdOf, type ResourceNames } from '@systole/cib';
 import { isRefusedStop, sh } from '@systole/kernel';
 import { cleanUp, start } from '@systole/language/edits/remedies';
 import { isCheckFailure } from '@systole/ra/health-check-reasons';
@@ -126,7 +126,9 @@ function incidentOf(alike: readonly [Failed, ...Failed[]], situation: Situation)
     service.state === 'crash-loop' ||
     (isOutage(service) && blocked.length === 0 && failures.some((one) => one.isSelfHealing === true && one.count > 1));
   const culprits = alike.map((one) => one.failures[0]?.resource ?? one.service.name);
-  const remedies = distinct(culprits.map((id) => situation.names.serviceOf(id))).map((name) => cleanUp(name));
+  const remedies = distinct(culprits.map((id) => situation.names.serviceOf(id))).map((name) =>
+    cleanUp(situation.names, name),
+  );
   const nodes = distinct([...failures.map(({ node }) => node), ...summary.nodes]).toSorted();
   const blockedOn = distinct(blocked.map(({ about }) => about.node));
   const subject = { service, ids: names, failures, nodes, blockedOn };
@@ -134,7 +136,12 @@ function incidentOf(alike: readonly [Failed, ...Failed[]], situation: Situation)
   const isEverywhere = situation.report.nodes.every(
     ({ name, state, standby }) => state !== 'online' || standby === true || nodes.includes(name),
   );
-  const step = nextStep(service, { failures, nodes, isEverywhere, isBlocked: blocked.length > 0, isOver }, remedies);
+  const step = nextStep(
+    service,
+    { failures, nodes, isEverywhere, isBlocked: blocked.length > 0, isOver },
+    remedies,
+    situation.names,
+  );
   const need = stoppedNeedOf(service, situation);
   return {
     ...summary,
@@ -159,7 +166,10 @@ function incidentOf(alike: readonly [Failed, ...Failed[]], situation: Situation)
     next: [...nextAttemptOf(failures, situation.now), step].join(' '),
     // A cleanup would only disturb the recovery.
     remedies: step === recovering ? [] : remedies,
-    ...(need !== undefined && { next: `Start ${need}: ${start(need).command}`, remedies: [start(need)] }),
+    ...(need !== undefined && {
+      next: `Start ${need}: ${start(situation.names, need).command}`,
+      remedies: [start(situation.names, need)],
+    }),
     resources: [...names, ...namesOf(dependents)],
     nodes,
   };
@@ -225,7 +235,7 @@ function consequencesOf(
   service: Service,
   failures: readonly Failure[],
   blocked: readonly StatusFinding[],
-  { report }: Situation,
+  { report, names }: Situation,
 ): readonly string[] {
   const { name, state, isFenceDevice, rows } = service;
   const stop = failures.find(({ operation }) => operation === 'stop');
@@ -246,7 +256,7 @@ function consequencesOf(
     const others = untried.map((node) => node.name);
     return untried.every(({ standby }) => standby === true)
       ? [`${are(others)} in standby.`]
-      : [`It is not allowed on ${inWords(others)}; for the reason: ${sh`systole explain ${name}`}`];
+      : [`It is not allowed on ${inWords(others)}; for the reason: ${sh`systole explain ${names.serviceOf(name)}`}`];
   }
   return isFenceDevice && state !== 'up' ? ['Fencing will probably fail, and a lost node would block recovery.'] : [];
 }
@@ -266,6 +276,7 @@ function nextStep(
   { name, top, state, isFenceDevice, rows, runsOn }: Service,
   { failures, nodes, isEverywhere, isBlocked, isOver }: Circumstances,
   [remedy, ...others]: Incident['remedies'],
+  names: ResourceNames,
 ): string {
   const isRetry = failures.some(
     (one) => one.isSelfHealing === true && isBan(one) && rows.some((row) => row.nodes.includes(one.node)),
@@ -277,10 +288,11 @@ function nextStep(
     if (isStarting && failures.some(({ result }) => isCheckFailure(result?.exitReason)))
       return isEverywhere
         ? `The start waits until its health check passes. It has failed on every node, so a move would not help; check its dependencies and the check itself: ${show}`
-        : `The start waits until its health check passes. To move it now, run: ${sh`systole resource move ${top}`} NODE`;
+        : `The start waits until its health check passes. To move it now, run: ${commandFor(names, 'move', top)} NODE`;
     if (!isRetry) return recovering;
   }
-  const command = others.length > 0 || remedy === undefined ? 'systole resource cleanup' : remedy.command;
+  const command =
+    others.length > 0 || remedy === undefined ? `systole ${names.command('cleanup', name)[0]} cleanup` : remedy.command;
   const where = nodes.length === 1 ? inWords(nodes) : 'the nodes';
   const hasCause = failures.some(({ cause }) => cause !== undefined);
   const log = logCommand(name, rows[0] ?? {});
@@ -302,7 +314,7 @@ function nextStep(
       : `Check that it can run on ${inWords(left)}. To allow it there again, run: ${command}`;
   }
   if (state === 'crash-loop' && nodes.length === 1)
-    return `Fix it on ${where}, or move it away: ${sh`systole resource ban ${top} ${where}`}`;
+    return `Fix it on ${where}, or move it away: ${names.isOfService(top) ? commandFor(names, 'move', top) : sh`systole resource ban ${top} ${where}`}`;
   if (isOver && !failures.some(isBan)) return `To clear this warning, run: ${command}`;
   // A server that has refused to stop has unsaved data, which a manual stop would lose.
   if (isBlocked && failures.some(({ operation, result }) => operation === 'stop' && !isRefusedStop(result?.exitReason)))

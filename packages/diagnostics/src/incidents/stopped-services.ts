@@ -118,7 +118,7 @@ function obstacleOf(service: Service, findings: readonly StatusFinding[], situat
     const nodes = inWords(distinct(bans.map(({ node }) => node)).toSorted());
     return {
       reason: `${names.of(ban.resource)} is banned from ${nodes}`,
-      remedy: removeConstraint('ban', ban.resource),
+      remedy: removeConstraint(names, 'ban', ban.resource),
     };
   }
   if (finding?.cause !== undefined) return { reason: finding.cause, remedy: finding.cures[0] };
@@ -140,7 +140,7 @@ function obstacleOf(service: Service, findings: readonly StatusFinding[], situat
   if (first !== undefined)
     return {
       reason: `a prerequisite was stopped on request: ${inWords(names.all(namesOf(disabled)))}`,
-      remedy: start(names.serviceOf(first.name)),
+      remedy: start(names, first.name),
     };
   if (failedProbes.length >= report.nodes.filter(({ state, standby }) => state === 'online' && standby !== true).length)
     return {

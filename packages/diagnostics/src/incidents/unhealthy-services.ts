@@ -19,7 +19,7 @@ export function unhealthyServices(situation: Situation): readonly Incident[] {
     const tried = situation.report.failures.filter(({ resource }) => resourceIdOf(resource) === name);
     const nodes = distinct([...runsOn, ...tried.map(({ node }) => node)]).toSorted();
     const part = situation.names.partOf(name);
-    const remedy = cleanUp(situation.names.serviceOf(name));
+    const remedy = cleanUp(situation.names, name);
     return {
       ...summary,
       key: `resource ${name}`,

@@ -41,6 +41,7 @@ function wantedBy([level, command, ...args]: readonly string[], before: Snapshot
     case 'node online':
       return wanted.outOfStandby(namedNodes(args, facts));
     case 'resource start':
+    case 'service start':
       return wanted.started(subjects(), before.status);
     case 'resource stop':
       return wanted.stopped(subjects());

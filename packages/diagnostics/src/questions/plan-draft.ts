@@ -14,6 +14,7 @@ import {
   type Change,
   type Cib,
   type Configuration,
+  configuredNames,
   diff,
   pendingOperations,
   policyInput,
@@ -36,7 +37,15 @@ import { fromConfiguration } from '@systole/language/model/items';
 import { type Change as PlannedChange, explain, inject, readClusterState, schedule } from '@systole/pe';
 import { type AgentDescription, formatAgentName } from '@systole/ra';
 import { diffItems } from '../decision/diff.ts';
-import { changesIn, changeText, isDisturbing, plannedChanges, type Present } from '../decision/plan.ts';
+import {
+  changeKey,
+  changesIn,
+  changeText,
+  isDisturbing,
+  namesInPlan,
+  plannedChanges,
+  type Present,
+} from '../decision/plan.ts';
 import { settled } from '../decision/stranded-services.ts';
 import { isOutOfSync, soleCopiesLost } from '../findings/replicas.ts';
 import { forecastOf } from '../outcome/forecast.ts';
@@ -112,7 +121,10 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
     plan: {
       base: `${adminEpoch}.${epoch}.${updates}`,
       difference,
-      command: commandOf('lines' in draft ? { lines: draft.lines.map(maskedLine) } : draft),
+      command: commandOf(
+        'lines' in draft ? { lines: draft.lines.map(maskedLine) } : draft,
+        configuredNames(cib.configuration),
+      ),
       ...('act' in draft ? { effect: effectOf(draft) } : {}),
       asks: name === undefined ? 'yes' : 'name',
       ...defined({ name }),
@@ -275,19 +287,21 @@ function durationsIn({ status }: Cib): (resource: string, operation: string) => 
 const explainedMax = 50;
 
 function stepsOf(before: Cib, after: Cib, present: Present, isRestart: boolean): readonly PlanStep[] {
-  const anyway = new Set(plannedChanges(before, present).map((change) => changeText(change, before)));
+  const anyway = new Set(plannedChanges(before, present).map(changeKey));
+  const names = namesInPlan(before, after);
   const lastTook = durationsIn(after);
   let explained = 0;
   const decision = schedule(policyInput(after, 'recorded'), { ...present });
-  return changesIn(decision).map((planned): PlanStep => {
+  return changesIn(decision, names).map((planned): PlanStep => {
     const change = isRestart ? asRestart(planned) : planned;
-    const text = changeText(change, after);
+    const text = changeText(change, after, names);
+    const isAnyway = anyway.has(changeKey(change));
     const resource = resourceIdOf(change.rsc ?? '');
     const isInterrupted = ['move', 'restart', 'recover'].includes(change.change);
     const why =
-      isRestart || anyway.has(text) || explained++ >= explainedMax
+      isRestart || isAnyway || explained++ >= explainedMax
         ? undefined
-        : explain(decision, change.rsc ?? '', change.from ?? change.to)?.instances;
+        : explain(decision, change.rsc ?? '', change.from ?? change.to, names)?.instances;
     const took = ['stop', 'start'].flatMap((operation) => lastTook(resource, operation) ?? []);
     return {
       text,
@@ -300,7 +314,7 @@ function stepsOf(before: Cib, after: Cib, present: Present, isRestart: boolean):
             ]),
           }),
       disturbs: isDisturbing(change),
-      isAnyway: anyway.has(text),
+      isAnyway,
       ...(isInterrupted && took.length > 0 ? { outageMs: took.reduce((sum, ms) => sum + ms, 0) } : {}),
       ...(resource === '' ? {} : { resource }),
       ...defined({ from: change.from, to: change.to }),

@@ -14,6 +14,7 @@ import { type AttributeUpdate, namedNodes, type OperationFacts } from './operati
 import { clearPlacement } from './placement.ts';
 import { setResourceMaintenance, setResourceMeta, setRole } from './resource-meta.ts';
 import { relocateResources, restartResources } from './restart.ts';
+import { clearService, startService } from './service.ts';
 
 type Facts = OperationFacts & Pick<Cib, 'status'>;
 
@@ -142,6 +143,12 @@ const commands: Readonly<Record<string, LineCommand>> = {
     usage: 'RESOURCE [NODE]',
     count: [1, 2],
     edit: (draft, [id = '', node]) => clearPlacement(draft, id, node),
+  },
+  'service start': { usage: 'NAME', count: [1, 1], edit: (draft, [name = '']) => startService(draft, name) },
+  'service clear': {
+    usage: 'NAME [NODE]',
+    count: [1, 2],
+    edit: (draft, [name = '', node]) => clearService(draft, name, node),
   },
   'maintenance on': { usage: '', count: [0, 0], edit: (draft) => setMaintenance(draft, true) },
   'maintenance off': { usage: '', count: [0, 0], edit: (draft) => setMaintenance(draft, false) },

@@ -1,6 +1,13 @@
 /** The commands `resource move` and `resource ban`: their arguments, defaults and refusals. */
 import type { ResourceRow } from '@systole/api';
-import { dataNodeOf, optionValue, resourceMeta, servicesOfConfiguration, volumesOf } from '@systole/cib';
+import {
+  configuredNames,
+  dataNodeOf,
+  optionValue,
+  resourceMeta,
+  servicesOfConfiguration,
+  volumesOf,
+} from '@systole/cib';
 import { parseDuration, sh, SystoleError } from '@systole/kernel';
 import type { Draft } from '../draft/draft.ts';
 import { readValue } from '../model/values.ts';
@@ -24,6 +31,10 @@ export function withMovedResource(draft: Draft, [id = '', ...rest]: readonly str
   const item = draft.find(id);
   if (item?.kind !== 'clone' || !optionValue(resourceMeta['hot-standby'], readValue(item, 'meta', 'hot-standby')))
     return [id, ...rest];
+  // Other services may follow it too.
+  const [address] =
+    servicesOfConfiguration(draft.finish()).find((one) => one.isMarked && one.name === id)?.addressTops ?? [];
+  if (address !== undefined) return [address, ...rest];
   const followers = draft.items.flatMap(({ kind, value }) =>
     kind === 'constraint' && value.kind === 'colocation' && value.primary === id && (value.score ?? 0) > 0
       ? (value.dependent ?? [])
@@ -63,7 +74,10 @@ export function move(draft: Draft, target: Target): readonly string[] {
   const { id, ...placement } = target;
   if (isThereAlready(target)) return [];
   if (target.node === undefined && target.at.length === 0)
-    throw new SystoleError('refused', `${id} is not running or not promoted on any node; specify the target node`);
+    throw new SystoleError(
+      'refused',
+      `${configuredNames(draft.finish()).of(id)} is not running or not promoted on any node; specify the target node`,
+    );
   needDataOn(draft, id, target.node);
   if (target.node !== undefined) needCopyOn(draft, id, target.node);
   return moveResource(draft, id, placement);

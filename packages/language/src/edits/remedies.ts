@@ -3,15 +3,16 @@
  */
 import { defined, sh } from '@systole/kernel';
 import type { Remedy, Draft } from '@systole/api';
+import { commandFor, plainIds, type ResourceNames } from '@systole/cib';
 
 /** Returns the shell command that is equivalent to a draft. */
-export function commandOf(draft: Draft): string {
+export function commandOf(draft: Draft, names: ResourceNames = plainIds): string {
   if ('lines' in draft) return draft.lines.map((line) => line.replace(/^(?:\s*#.*\n)*/, '$&systole ')).join('\n');
   if ('undo' in draft) return `systole history restore ${draft.undo}`;
   if ('whatIf' in draft) return whatIfCommand(draft.whatIf);
   switch (draft.act) {
     case 'cleanUp':
-      return sh`systole resource cleanup ${draft.resource}` + (draft.node === undefined ? '' : sh` ${draft.node}`);
+      return commandFor(names, 'cleanup', draft.resource, ...(draft.node === undefined ? [] : [draft.node]));
     case 'deploy':
       return sh`systole service deploy ${draft.service}`;
     case 'testDevice':
@@ -64,12 +65,14 @@ const remedy = (label: string, draft: Draft): Remedy => ({ label, draft, command
 /** The configuration language reads quotes as a shell does, so one quoted line serves both. */
 const commandRemedy = (label: string, line: string): Remedy => remedy(label, { lines: [line] });
 
-export const cleanUp = (resource: string, node?: string): Remedy =>
-  remedy(`Clean up ${resource}${node === undefined ? '' : ` on ${node}`}`, {
-    act: 'cleanUp',
-    resource,
-    ...defined({ node }),
-  });
+/** For a part of a service, it applies to the whole service. */
+export function cleanUp(names: ResourceNames, id: string, node?: string): Remedy {
+  const draft = { act: 'cleanUp', resource: names.serviceOf(id), ...defined({ node }) } as const;
+  const label = `Clean up ${draft.resource}${node === undefined ? '' : ` on ${node}`}`;
+  return { label, draft, command: commandOf(draft, names) };
+}
+
+const lineOf = ([level, verb, name]: ReturnType<ResourceNames['command']>): string => sh`${level} ${verb} ${name}`;
 
 export const testDevice = (device: string): Remedy => remedy(`Test ${device}`, { act: 'testDevice', device });
 export const fenceAgain = (node: string, action: 'off' | 'reboot'): Remedy =>
@@ -85,10 +88,11 @@ export const endStandby = (node: string): Remedy =>
 export const endNodeMaintenance = (node: string): Remedy => commandRemedy('End maintenance', sh`node ready ${node}`);
 export const endMaintenance = commandRemedy('End maintenance', 'maintenance off');
 export const startAll = commandRemedy('Start all', 'configure property stop-all-resources=false');
-export const start = (resource: string): Remedy => commandRemedy(`Start ${resource}`, sh`resource start ${resource}`);
+export const start = (names: ResourceNames, id: string): Remedy =>
+  commandRemedy(`Start ${names.serviceOf(id)}`, lineOf(names.command('start', id)));
 export const manage = (resource: string): Remedy =>
   commandRemedy(`Manage ${resource}`, sh`resource manage ${resource}`);
 export const endResourceMaintenance = (resource: string): Remedy =>
   commandRemedy('End maintenance', sh`resource maintenance ${resource} off`);
-export const removeConstraint = (what: 'ban' | 'preference', resource: string): Remedy =>
-  commandRemedy(`Remove the ${what}`, sh`resource clear ${resource}`);
+export const removeConstraint = (names: ResourceNames, what: 'ban' | 'preference', id: string): Remedy =>
+  commandRemedy(`Remove the ${what}`, lineOf(names.command('clear', id)));

@@ -6,6 +6,8 @@ import {
   type AttributeSet,
   callOf,
   type Cib,
+  commandFor,
+  configuredNames,
   formatRestartRequest,
   INFINITY,
   type OperationRecord,
@@ -61,7 +63,10 @@ export function restartResources(draft: Draft, given: readonly string[], facts: 
   const [first = ''] = ids;
   for (const id of ids) {
     if (readValue(findResource(draft, id), 'meta', 'target-role')?.toLowerCase() === 'stopped')
-      throw new SystoleError('refused', `${id} is stopped; start it with: systole resource start ${id}`);
+      throw new SystoleError(
+        'refused',
+        `${id} is stopped; start it with: ${commandFor(configuredNames(draft.finish()), 'start', id)}`,
+      );
   }
   if (!ids.some((id) => rowsNamed(facts.resources, id).some(({ nodes }) => nodes.length > 0)))
     throw new SystoleError('refused', `${given.join(', ')} is not running; to find out why: systole explain ${first}`);

@@ -1,13 +1,14 @@
 /** Turns a primitive's score sheet into sentences: why it runs on its node, and why not on each of the others. */
-import { formatScore, INFINITY, type Score } from '@systole/cib';
+import { formatScore, INFINITY, type ResourceNames, type Score } from '@systole/cib';
+import { type Cause, describeCause } from '../observe/cause.ts';
 import { cloneOf, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
 import { leadOf } from '../placement/links.ts';
 import type { Place } from '../placement/placement.ts';
 import type { Contribution, Source } from '../placement/score-sheet.ts';
-import { type Cause, describeCause } from '../plan/decide/cause.ts';
 import { runs } from '../plan/decide/outcomes.ts';
 import type { Decision } from '../schedule.ts';
 import { contributionText } from './contribution-text.ts';
+import type { NamedDecision } from './summarize.ts';
 
 export interface NodeExplanation {
   readonly node: string;
@@ -15,7 +16,7 @@ export interface NodeExplanation {
   /** Absent if the node is not allowed. */
   readonly score?: Score;
   readonly sentence: string;
-  /** What rules the node out, without scores. */
+  /** What rules the node out, without scores. It begins with the node's name. */
   readonly obstacle?: string;
   readonly contributions: readonly {
     readonly score: Score;
@@ -27,7 +28,7 @@ export interface NodeExplanation {
 
 const listedNodesMax = 4;
 
-export function explainNode(decision: Decision, place: Place, node: Node): NodeExplanation {
+export function explainNode(decision: NamedDecision, place: Place, node: Node): NodeExplanation {
   const isAllowed = decision.placement.isAllowed(place.instance, node);
   return {
     node: node.name,
@@ -39,27 +40,27 @@ export function explainNode(decision: Decision, place: Place, node: Node): NodeE
       score,
       type: source.type,
       ...('constraint' in source && { constraint: source.constraint }),
-      sentence: signedText({ score, source }, node),
+      sentence: signedText({ score, source }, decision.names, node),
     })),
   };
 }
 
-const signedText = ({ score, source }: Contribution, node: Node): string =>
-  `${score > 0 ? '+' : ''}${formatScore(score)} ${contributionText(source, node)}`;
+const signedText = ({ score, source }: Contribution, names: ResourceNames, node: Node): string =>
+  `${score > 0 ? '+' : ''}${formatScore(score)} ${contributionText(source, names, node)}`;
 
 const worstOn = ({ scores }: Place, node: Node): Contribution | undefined =>
   scores.contributionsOn(node).toSorted((a, b) => a.score - b.score)[0];
 
-function obstacleOn({ placement }: Decision, place: Place, node: Node): Pick<NodeExplanation, 'obstacle'> {
+function obstacleOn({ placement, names }: NamedDecision, place: Place, node: Node): Pick<NodeExplanation, 'obstacle'> {
   if (node === place.node) return {};
   if (placement.nodes[node.index]?.isAvailable !== true)
     return { obstacle: `${node.name} ${whyUnavailable(node, placement.ticketFencing.has(node))}` };
   const worst =
     placement.isAllowed(place.instance, node) && place.scores.on(node) < 0 ? worstOn(place, node) : undefined;
-  return worst === undefined ? {} : { obstacle: contributionText(worst.source, node) };
+  return worst === undefined ? {} : { obstacle: `${node.name}: ${contributionText(worst.source, names)}` };
 }
 
-function verdictOn({ clusterState, placement }: Decision, place: Place, node: Node): string {
+function verdictOn({ clusterState, placement, names }: NamedDecision, place: Place, node: Node): string {
   const { instance, scores, node: chosen } = place;
   const score = formatScore(scores.on(node));
   if (node === chosen) return `chosen, with score ${score}`;
@@ -68,7 +69,7 @@ function verdictOn({ clusterState, placement }: Decision, place: Place, node: No
   if (!placement.isAllowed(instance, node))
     return `not allowed there${clusterState.options.isSymmetric ? '' : ': symmetric-cluster is false, and no constraint allows it'}`;
   const worst = scores.on(node) < 0 ? worstOn(place, node) : undefined;
-  if (worst !== undefined) return `not possible: score ${score}, because ${signedText(worst, node)}`;
+  if (worst !== undefined) return `not possible: score ${score}, because ${signedText(worst, names, node)}`;
   if (chosen === undefined) return `possible, with score ${score}, but it will not run anywhere`;
   if (scores.on(node) > scores.on(chosen)) return `possible, with score ${score}, but it stays on ${chosen.name}`;
   return scores.on(node) === scores.on(chosen)
@@ -93,18 +94,19 @@ export function whyNotRunning({ plan }: Decision, instance: PrimitiveInstance): 
   return instance.copies.length === 0 || runs(stop) ? start?.obstacle : undefined;
 }
 
-export function placementSentence(decision: Decision, place: Place): string {
+export function placementSentence(decision: NamedDecision, place: Place): string {
   const { instance, node } = place;
   const available = decision.placement.nodes.filter(({ isAvailable }) => isAvailable).map((use) => use.node);
   const obstacle = whyNotRunning(decision, instance);
+  const name = decision.names.of(instance.id);
   if (node !== undefined && obstacle !== undefined)
-    return `${instance.id} cannot run on ${node.name}: ${describeCause(obstacle)}`;
+    return `${name} cannot run on ${node.name}: ${describeCause(obstacle, decision.names)}`;
   return node === undefined
-    ? `${instance.id} will not run: ${whyNowhere(decision, place, available)}`
-    : `${instance.id} will run on ${node.name}${whyThere(decision, place, node, available)}`;
+    ? `${name} will not run: ${whyNowhere(decision, place, available)}`
+    : `${name} will run on ${node.name}${whyThere(decision, place, node, available)}`;
 }
 
-const names = (nodes: readonly Node[]): string => nodes.map(({ name }) => name).join(', ');
+const nodeNames = (nodes: readonly Node[]): string => nodes.map(({ name }) => name).join(', ');
 
 const tieBreakers = {
   default: 'the node with fewer resources placed so far, then to the name that sorts first',
@@ -113,13 +115,13 @@ const tieBreakers = {
   minimal: 'the name that sorts first',
 };
 
-function whyThere(decision: Decision, place: Place, chosen: Node, available: readonly Node[]): string {
+function whyThere(decision: NamedDecision, place: Place, chosen: Node, available: readonly Node[]): string {
   const { instance, scores } = place;
   if (!decision.plan.manages(instance)) return ': it is unmanaged, so it stays on its current node';
   const rivals = available.filter((node) => node !== chosen && scores.on(node) >= 0);
   if (rivals.length === 0) {
     const partner = partnerOf(decision, place);
-    return partner === undefined ? ', the only eligible node' : `, together with ${partner}`;
+    return partner === undefined ? ', the only eligible node' : `, together with ${decision.names.of(partner)}`;
   }
   const score = formatScore(scores.on(chosen));
   const next = Math.max(...rivals.map((node) => scores.on(node)));
@@ -129,11 +131,11 @@ function whyThere(decision: Decision, place: Place, chosen: Node, available: rea
   const tie = instance.activeNodes.includes(chosen)
     ? 'it is already there and has no reason to move'
     : `ties go to ${tieBreakers[decision.clusterState.options.placementStrategy]}`;
-  return `: its score, ${score}, is the same on ${names(rivals.filter((node) => scores.on(node) === next))}; ${tie}`;
+  return `: its score, ${score}, is the same on ${nodeNames(rivals.filter((node) => scores.on(node) === next))}; ${tie}`;
 }
 
 /** The primary on the chosen node whose mandatory colocation rules out other nodes. */
-function partnerOf({ clusterState, constraints }: Decision, { scores }: Place): string | undefined {
+function partnerOf({ clusterState, constraints }: NamedDecision, { scores }: Place): string | undefined {
   for (const { score, source } of clusterState.nodes.flatMap((node) => scores.contributionsOn(node))) {
     if (score > -INFINITY || source.type !== 'colocation' || source.direction !== 'dependent') continue;
     if (!constraints.colocations.some((one) => one.id === source.constraint && one.score < 0)) return source.other.id;
@@ -141,10 +143,10 @@ function partnerOf({ clusterState, constraints }: Decision, { scores }: Place): 
   return undefined;
 }
 
-function whyNowhere(decision: Decision, place: Place, available: readonly Node[]): string {
+function whyNowhere(decision: NamedDecision, place: Place, available: readonly Node[]): string {
   const { clusterState, placement } = decision;
   const { instance, scores } = place;
-  const general = settingThatStops(decision, place) ?? banEverywhere(place, clusterState.nodes);
+  const general = settingThatStops(decision, place) ?? banEverywhere(place, clusterState.nodes, decision.names);
   if (general !== undefined) return general;
   // The first member chooses for a cloned group, so only its scores show why the instance has no node.
   const lead = instance.parent?.parent?.kind === 'clone' ? placement.places[leadOf(instance.parent).index] : undefined;
@@ -160,24 +162,25 @@ function whyNowhere(decision: Decision, place: Place, available: readonly Node[]
     return 'the cluster does not start a resource that is unmanaged or blocked';
   const reasons = allowed.slice(0, listedNodesMax).flatMap((node) => {
     const worst = worstOn(place, node);
-    return worst === undefined ? [] : `${node.name} (${contributionText(worst.source, node)})`;
+    return worst === undefined ? [] : `${node.name} (${contributionText(worst.source, decision.names, node)})`;
   });
   return `it is not allowed on any available node: ${reasons.join(', ')}${allowed.length > listedNodesMax ? ', …' : ''}`;
 }
 
-function settingThatStops({ clusterState }: Decision, { instance }: Place): string | undefined {
+function settingThatStops({ clusterState, names }: NamedDecision, { instance }: Place): string | undefined {
   const clone = cloneOf(instance);
   if (clone !== undefined && instance.isRemoved)
-    return `${clone.id} is limited to ${clone.max} instance${clone.max === 1 ? '' : 's'} (clone-max)`;
+    return `${names.of(clone.id)} is limited to ${clone.max} instance${clone.max === 1 ? '' : 's'} (clone-max)`;
   if (instance.isRemoved) return 'it is no longer configured';
-  if (instance.targetRole === 'Stopped') return 'target-role is Stopped';
+  if (instance.targetRole === 'Stopped')
+    return names.isOfService(instance.id) ? 'it was stopped on request' : 'target-role is Stopped';
   if (clusterState.options.stopsAll) return 'stop-all-resources is set';
   if (instance.lock === undefined) return undefined;
   return `it is locked to ${instance.lock.node.name}, which was shut down, until that node returns (shutdown-lock); "systole resource refresh ${instance.configId}" releases the lock`;
 }
 
 /** A failure or a missing ticket that rules out every node is reported once. */
-function banEverywhere({ scores }: Place, nodes: readonly Node[]): string | undefined {
+function banEverywhere({ scores }: Place, nodes: readonly Node[], names: ResourceNames): string | undefined {
   const [first = [], ...others] = nodes.map((node) =>
     scores
       .contributionsOn(node)
@@ -188,5 +191,5 @@ function banEverywhere({ scores }: Place, nodes: readonly Node[]): string | unde
     (source) =>
       ['status', 'ticket', 'targetRole'].includes(source.type) && others.every((sources) => sources.includes(source)),
   );
-  return common && contributionText(common);
+  return common && contributionText(common, names);
 }

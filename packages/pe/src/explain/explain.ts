@@ -1,6 +1,7 @@
 /** Explains what a decision means for one resource. It only reads what the stages have recorded. */
+import { plainIds } from '@systole/cib';
 import { type Instance, primitivesOf } from '../observe/cluster-state.ts';
-import { type Change, summarize } from './summarize.ts';
+import { type Change, changesOf } from './summarize.ts';
 import type { Decision } from '../schedule.ts';
 import { type ActionExplanation, explainActions } from './explain-actions.ts';
 import { explainNode, type NodeExplanation, placementSentence } from './explain-placement.ts';
@@ -25,32 +26,28 @@ interface InstanceExplanation {
   readonly actions: readonly ActionExplanation[];
 }
 
-/** Callers explain many resources of one decision. */
-const changesByDecision = new WeakMap<Decision, ReadonlyMap<string | undefined, readonly Change[]>>();
-
 /** `id` is a configured id or an instance name. Returns undefined if there is no such resource. */
-export function explain(decision: Decision, id: string, onlyNode?: string): Explanation | undefined {
+export function explain(decision: Decision, id: string, onlyNode?: string, names = plainIds): Explanation | undefined {
   const { clusterState: state, placement } = decision;
   const exact = state.instanceById.get(id);
   const subjects = exact === undefined ? (state.instancesByConfigId.get(id) ?? []) : [exact];
   if (subjects[0] === undefined) return undefined;
-  const changes = changesByDecision.get(decision) ?? Map.groupBy(summarize(decision), ({ rsc }) => rsc);
-  changesByDecision.set(decision, changes);
+  const named = { ...decision, names };
   const nodes = state.nodes.filter(({ name }) => onlyNode === undefined || name === onlyNode);
   const places = subjects.flatMap(primitivesOf).flatMap(({ index }) => placement.places[index] ?? []);
   const instances = places.map((chosen): InstanceExplanation => {
     const place = { ...chosen, scores: placement.scoresOf(chosen.instance) };
     const { instance, node, nextRole } = place;
-    const change = changes.get(instance.id)?.[0];
+    const change = changesOf(named, instance)[0];
     return {
       instance: instance.id,
       before: { nodes: instance.activeNodes.map(({ name }) => name), role: instance.role },
       after: { ...(node && { node: node.name }), role: nextRole },
       ...(change && { change }),
-      sentence: placementSentence(decision, place),
-      held: heldBecause(decision, instance),
-      nodes: nodes.map((each) => explainNode(decision, place, each)),
-      actions: explainActions(decision, instance),
+      sentence: placementSentence(named, place),
+      held: heldBecause(named, instance),
+      nodes: nodes.map((each) => explainNode(named, place, each)),
+      actions: explainActions(decision, instance, names),
     };
   });
   return { resource: id, kind: subjects[0].kind, instances };

@@ -4,23 +4,23 @@ import { printable } from '@systole/kernel';
 import { lacksFencing } from '../configuration/options.ts';
 import { type ClusterState, type Node, type PrimitiveInstance, topOf } from '../observe/cluster-state.ts';
 import type { Decision } from '../schedule.ts';
+import type { NamedDecision } from './summarize.ts';
 
-export function heldBecause(decision: Decision, instance: PrimitiveInstance): readonly string[] {
+export function heldBecause(decision: NamedDecision, instance: PrimitiveInstance): readonly string[] {
   const { options, hasQuorum } = decision.clusterState;
-  const found = [...whyUnmanaged(decision.clusterState, instance)];
+  const name = decision.names.of(instance.id);
+  const found = [...whyUnmanaged(decision.clusterState, instance, name)];
   if (instance.cannotStop)
-    found.push(
-      `${instance.id} keeps running, because its service has refused to stop. Fix the cause, then clean up the resource`,
-    );
+    found.push(`${name} keeps running, because its service has refused to stop. Fix the cause, then clean it up`);
   if (decision.placement.frozen.has(instance))
-    found.push(`${instance.id} is blocked, because its ticket was revoked and loss-policy is freeze`);
+    found.push(`${name} is blocked, because its ticket was revoked and loss-policy is freeze`);
   if (lacksFencing(options) && instance.recoveryClass !== 'stateless')
     found.push('fencing is enabled but no fence device is configured: only stateless resources are started or stopped');
   if (!hasQuorum && options.noQuorumPolicy !== 'ignore' && instance.requires !== 'nothing')
     found.push(`there is no quorum, and no-quorum-policy is ${options.noQuorumPolicy}`);
   const outdated = decision.constraints.rolls.get(topOf(instance, true))?.outdated ?? [];
   if (outdated.some(({ updates }) => updates.has(instance)) && decision.plan.outcomeOf(instance).stop === undefined)
-    found.push(`${instance.id} is outdated, and its clone is updated one node at a time; see systole status`);
+    found.push(`${name} is outdated, and its clone is updated one node at a time; see systole status`);
   return [
     ...found,
     ...unknownGuest(decision, instance),
@@ -30,19 +30,19 @@ export function heldBecause(decision: Decision, instance: PrimitiveInstance): re
   ];
 }
 
-function whyUnmanaged({ options }: ClusterState, instance: PrimitiveInstance): readonly string[] {
-  const { id, withheldFencing } = instance;
+function whyUnmanaged({ options }: ClusterState, instance: PrimitiveInstance, name: string): readonly string[] {
+  const { withheldFencing } = instance;
   if (withheldFencing.length > 0)
     return withheldFencing.map(
-      ({ node, reason }) => `${id} is blocked on ${node.name}, which is not fenced because ${reason}`,
+      ({ node, reason }) => `${name} is blocked on ${node.name}, which is not fenced because ${reason}`,
     );
   if (instance.isBlocked)
     return [
-      `${id} is blocked by a failure that has on-fail=block or requires fencing. Fix the cause, then clean up the resource`,
+      `${name} is blocked by a failure that has on-fail=block or requires fencing. Fix the cause, then clean it up`,
     ];
   if (options.isMaintenance) return ['the cluster is in maintenance mode'];
-  if (instance.isMaintenance) return [`${id} or its node is in maintenance`];
-  return instance.isManaged ? [] : [`${id} is not managed (is-managed=false)`];
+  if (instance.isMaintenance) return [`${name} or its node is in maintenance`];
+  return instance.isManaged ? [] : [`${name} is not managed (is-managed=false)`];
 }
 
 function unknownGuest({ plan }: Decision, instance: PrimitiveInstance): readonly string[] {

@@ -1,8 +1,9 @@
 /** Describes the rolling restarts for the status and for predictions. */
+import { plainIds } from '@systole/cib';
 import type { Roll, Stall } from '../constraints/roll.ts';
+import { describeCause } from '../observe/cause.ts';
 import type { ClusterState, Node } from '../observe/cluster-state.ts';
 import { isHotStandby } from '../observe/hot-standby.ts';
-import { describeCause } from '../plan/decide/cause.ts';
 import { describeStall } from '../rolling/instance-tests.ts';
 import { findRolls, mayRoll, rollingClones } from '../rolling/rolls.ts';
 import type { Decision } from '../schedule.ts';
@@ -61,11 +62,13 @@ function obstacleOf({ state }: Roll): string | undefined {
 }
 
 /** The changes that rolling restarts leave to later transitions, in their order. */
-export const laterChanges = ({ constraints, plan }: Decision): readonly Change[] =>
+export const laterChanges = ({ constraints, plan }: Decision, resourceNames = plainIds): readonly Change[] =>
   [...new Set(constraints.rolls.values())].flatMap((roll) => {
     const obstacle = obstacleOf(roll);
     return roll.outdated.flatMap(({ node, updates, restartReasons }) => {
-      const leaving = roll.followers.filter((one) => one.activeNodes.includes(node)).map(({ id }) => id);
+      const leaving = roll.followers
+        .filter((one) => one.activeNodes.includes(node))
+        .map(({ id }) => resourceNames.of(id));
       return [...updates].flatMap(([instance, update]): readonly Change[] => {
         const { stop, reloads } = plan.outcomeOf(instance);
         if (update === 'monitor' || stop !== undefined || reloads) return [];

@@ -1,5 +1,7 @@
 /** Summarizes a plan as the changes that an operator would name, such as a move or a recovery. */
+import { plainIds, type ResourceNames } from '@systole/cib';
 import { defined } from '@systole/kernel';
+import { type Cause, describeCause } from '../observe/cause.ts';
 import {
   type InstanceRole,
   type Node,
@@ -7,7 +9,6 @@ import {
   type PrimitiveInstance,
   primitivesOf,
 } from '../observe/cluster-state.ts';
-import { describeCause } from '../plan/decide/cause.ts';
 import { type Outcome, runs, type Verdict } from '../plan/decide/outcomes.ts';
 import { runsOn } from '../plan/steps/lifecycle.ts';
 import { fenceOperation } from '../plan/steps/node-steps.ts';
@@ -41,18 +42,20 @@ export interface Change {
   readonly fence?: string;
 }
 
-export function summarize(decision: Decision): readonly Change[] {
+/** A decision, and how its explanations name resources. */
+export interface NamedDecision extends Decision {
+  readonly names: ResourceNames;
+}
+
+export function summarize(decision: Decision, names = plainIds): readonly Change[] {
   const { plan, clusterState } = decision;
   const fencing = plan.steps.flatMap((step): readonly Change[] =>
     step.task === 'fence' || step.task === 'unfence'
       ? [{ change: 'fence', node: step.node.name, fence: fenceOperation(plan, step), reason: step.reason }]
       : [],
   );
-  // An interleaved instance without a partner is not waiting for anything: it has no place on that node.
-  const listed = clusterState.roots
-    .flatMap(inDisplayOrder)
-    .filter((one) => one.copies.length > 0 || plan.outcomeOf(one).start?.obstacle?.type !== 'partnerless');
-  return [...fencing, ...listed.flatMap((one) => changesOf(decision, one))];
+  const named = { ...decision, names };
+  return [...fencing, ...clusterState.roots.flatMap(inDisplayOrder).flatMap((one) => changesOf(named, one))];
 }
 
 /** A bundle is listed replica by replica, each in the order in which its parts start. */
@@ -63,13 +66,16 @@ function inDisplayOrder(root: Instance): readonly PrimitiveInstance[] {
 }
 
 /** One change, or none. Only the stop of an instance with several copies has one for each. */
-function changesOf({ plan }: Decision, instance: PrimitiveInstance): readonly Change[] {
+export function changesOf({ plan, names }: NamedDecision, instance: PrimitiveInstance): readonly Change[] {
   const outcome = plan.outcomeOf(instance);
   const { stop, start, target } = outcome;
+  // An interleaved instance without a partner is not waiting for anything: it has no place on that node.
+  if (instance.copies.length === 0 && start?.obstacle?.type === 'partnerless') return [];
   if (stop !== undefined && !runs(start)) {
     const cause = stop.cause.type === 'placement' ? (start?.obstacle ?? stop.cause) : stop.cause;
     return instance.activeNodes.map((node) =>
       row(
+        names,
         instance,
         'stop',
         { cause, obstacle: runsOn(plan, stop, node) ? undefined : (stop.obstacle ?? { type: 'unreachable', node }) },
@@ -87,7 +93,7 @@ function changesOf({ plan }: Decision, instance: PrimitiveInstance): readonly Ch
           fromRole: from === undefined ? 'Stopped' : instance.role,
           toRole: instance.isPromotable ? plan.roleOf(instance) : 'Started',
         };
-  return [row(instance, change, verdict, { from: change === 'promote' ? target : from, to: target, ...roles })];
+  return [row(names, instance, change, verdict, { from: change === 'promote' ? target : from, to: target, ...roles })];
 }
 
 function classify(outcome: Outcome, from: Node | undefined): readonly [Change['change'], Verdict?] | undefined {
@@ -110,8 +116,18 @@ interface Ends {
 /** The name of the change already says this much. */
 const evidentCauses: ReadonlySet<string> = new Set(['placement', 'failure', 'fencing', 'unpromoted']);
 
-function row(instance: PrimitiveInstance, change: Change['change'], verdict: Verdict | undefined, ends: Ends): Change {
-  const cause = verdict?.obstacle ?? verdict?.cause;
+function row(
+  names: ResourceNames,
+  instance: PrimitiveInstance,
+  change: Change['change'],
+  verdict: Verdict | undefined,
+  ends: Ends,
+): Change {
+  const given = verdict?.obstacle ?? verdict?.cause;
+  // A service's instances have no numbers, so "no node is eligible" would read as if all of them had to stop.
+  const isOneOfSeveral =
+    given?.type === 'unplaced' && instance.id !== instance.configId && names.isOfService(instance.id);
+  const cause: Cause | undefined = isOneOfSeveral ? { type: 'displaced' } : given;
   return {
     change,
     rsc: instance.id,
@@ -119,6 +135,6 @@ function row(instance: PrimitiveInstance, change: Change['change'], verdict: Ver
     ...((instance.isPromotable || instance.role === 'Promoted') &&
       defined({ from_role: ends.fromRole, to_role: ends.toRole })),
     ...(verdict?.obstacle !== undefined && { blocked: true }),
-    ...(cause !== undefined && !evidentCauses.has(cause.type) && { reason: describeCause(cause) }),
+    ...(cause !== undefined && !evidentCauses.has(cause.type) && { reason: describeCause(cause, names) }),
   };
 }

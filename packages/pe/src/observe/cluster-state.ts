@@ -18,6 +18,7 @@ import type {
   Settings,
 } from '../configuration/definition.ts';
 import type { Options } from '../configuration/options.ts';
+import type { Cause } from './cause.ts';
 
 export type { Message };
 
@@ -98,7 +99,7 @@ export interface Node {
    */
   readonly isUnclean: boolean;
   /** Why the node is unclean. */
-  readonly uncleanReason: string | undefined;
+  readonly uncleanReason: Cause | undefined;
   /** Whether this partition could fence the node, whether or not that is needed. Guests: see `needsRecovery`. */
   readonly isFenceable: boolean;
   /** A guest or remote node that must be reset: by restarting its launcher, or by fencing it and reconnecting. */
@@ -154,7 +155,7 @@ export interface Failure {
   readonly response: Response;
   /** The failed operation. Absent if the copy fails because of something else, such as its guest node. */
   readonly record: OperationRecord | undefined;
-  readonly reason: string;
+  readonly reason: Cause;
   /** Why the response is `block` instead of `fence`, if fencing would only spread a configuration error, or destroy data. */
   readonly whyNotFenced?: string;
   /** Nothing is wrong with this copy. It is restarted to recover a resource inside it. */
@@ -211,7 +212,7 @@ export interface Observation {
 /** A node that an instance must avoid because of its history. Without a node, it may run nowhere. */
 export interface Ban {
   readonly node: Node | undefined;
-  readonly reason: string;
+  readonly reason: Cause;
 }
 
 /** The failures of a self-healing resource on a node, if they need no operator. Times are in seconds since the Unix epoch. */
@@ -295,7 +296,7 @@ export interface PrimitiveInstance extends CommonInstance {
   /** It has refused to stop, or a later member of its group has. It stays on its node, and may still change its role. */
   readonly cannotStop: boolean;
   /** The highest role that failures allow, as with `on-fail=stop`. */
-  readonly roleLimit: { readonly role: 'Stopped' | 'Unpromoted'; readonly reason: string } | undefined;
+  readonly roleLimit: { readonly role: 'Stopped' | 'Unpromoted'; readonly reason: Cause } | undefined;
   /** `migrate_to` has succeeded and `migrate_from` has not finished. Both nodes have a copy. */
   readonly migration: { readonly source: Node; readonly target: Node } | undefined;
   /** Sources of completed migrations that still need their stop. They have no copy. */

@@ -1,5 +1,6 @@
 /** Derives the condition of a remote or guest node from the observations of its connection and its launcher. */
 import { machineName } from '@systole/cib';
+import type { Cause } from './cause.ts';
 import { type History, isActiveRole, type Node } from './cluster-state.ts';
 import { withMigrations } from './migrations.ts';
 import { isInService, mayFence, wasFenced } from './node-conditions.ts';
@@ -14,7 +15,7 @@ export interface Link {
    */
   readonly state: 'connected' | 'detached' | 'broken' | 'down';
   /** Why the node must be reset, whether or not it runs anything. */
-  readonly resetReason: string | undefined;
+  readonly resetReason: Cause | undefined;
 }
 
 const copiesOf = (observer: Observer, observed: ObservedResource | undefined): readonly History[] =>
@@ -74,7 +75,7 @@ function remoteLink(observer: Observer, node: Node, connection: ObservedResource
   const mustReset = isLost && options.isFencingEnabled && !wasFenced(node.status);
   return {
     state,
-    resetReason: mustReset ? 'its connection has failed' : undefined,
+    resetReason: mustReset ? { type: 'connectionFailed' } : undefined,
     isFenceable: canBeTried && mayFence(observer, isOwn && copies.length > 0),
   };
 }
@@ -89,10 +90,10 @@ function guestLink(
   const machines = copiesOf(observer, launcher);
   const isFenceable = machines.every(({ node }) => node.isOnline || node.isFenceable);
   const isMigrating = machines.length === 2 && machines.some(({ observation }) => observation.migratesTo !== undefined);
-  const broken = (resetReason?: string): Assessment => ({ state: 'broken', resetReason, isFenceable });
+  const broken = (resetReason?: Cause): Assessment => ({ state: 'broken', resetReason, isFenceable });
   if (machines.length === 0) return { state: 'down', resetReason: undefined, isFenceable };
-  if (machines.some(hasFailed)) return broken(`${launcher?.name} has failed`);
-  if (machines.every(({ node }) => node.isUnclean && !node.isOnline)) return broken('its host was lost');
+  if (machines.some(hasFailed)) return broken({ type: 'machineFailed', resource: launcher?.name ?? '' });
+  if (machines.every(({ node }) => node.isUnclean && !node.isOnline)) return broken({ type: 'hostLost' });
   if (copies.some(hasFailed)) return broken();
   if (copies.length > 0) return { state: 'connected', resetReason: undefined, isFenceable };
   const isHealthy =

@@ -2,6 +2,7 @@
 import { type OperationRecord, whyNotFenced } from '@systole/cib';
 import { executionStatus, exitCode as exit, isRefusedStop } from '@systole/kernel';
 import { resolveOperation } from '../configuration/operations.ts';
+import type { Cause } from './cause.ts';
 import type { Ban, Failure, Node, RecordedFailure, Response } from './cluster-state.ts';
 import { failCountsOf } from './fail-counts.ts';
 import type { Observer } from './observer.ts';
@@ -37,7 +38,7 @@ export function refusalByWorkingProgram(
   if (record.operation !== 'stop' || !isRefusedStop(record.exitReason)) return undefined;
   const counts = failCountsOf(node, name, definition.settings.isUnique);
   if (counts.some(({ operation, count }) => operation === 'stop' && count > 0)) return undefined;
-  return { response: 'resume', record, reason: `${name} has refused to stop` };
+  return { response: 'resume', record, reason: { type: 'stopRefusedBy', resource: name } };
 }
 
 export function judgeFailure(
@@ -46,7 +47,11 @@ export function judgeFailure(
   node: Node,
   record: OperationRecord,
 ): RecordedFailure {
-  const reason = `the ${isProbe(record) ? 'probe' : record.operation} of ${observed.name} failed`;
+  const reason: Cause = {
+    type: 'operationFailed',
+    resource: observed.name,
+    operation: isProbe(record) ? 'probe' : record.operation,
+  };
   const response = responseTo(observer, observed, node, record);
   if (response === 'fence' && record.operation === 'stop' && isRefusedStop(record.exitReason))
     return { response: 'block', record, reason, whyNotFenced: 'it would destroy the unsaved data' };
@@ -59,7 +64,7 @@ export function judgeFailure(
 export const expiredFailure = ({ name }: ObservedResource, record: OperationRecord): RecordedFailure => ({
   response: 'restart',
   record,
-  reason: `an earlier ${record.operation} of ${name} failed`,
+  reason: { type: 'failedEarlier', resource: name, operation: record.operation },
 });
 
 function responseTo(
@@ -118,14 +123,13 @@ const isHopelessHere = (record: OperationRecord): boolean =>
 export function banAfter(failure: RecordedFailure, node: Node): Ban | undefined {
   const { response, record } = failure;
   if (isExcused(failure) || response === 'resume') return undefined;
-  if (response === 'stop') return { node: undefined, reason: 'it failed, and on-fail keeps it stopped' };
+  if (response === 'stop') return { node: undefined, reason: { type: 'stoppedByFailure' } };
   if (verdictOf(record) === exit.configured || record.status === executionStatus.errorFatal)
-    return { node: undefined, reason: 'it failed with a fatal error that a restart on any node cannot fix' };
-  if (record.status === executionStatus.notInstalled) return { node, reason: 'its agent is not installed here' };
-  if (isHopelessHere(record))
-    return { node, reason: 'it failed here with an error that a restart on this node cannot fix' };
-  if (response === 'migrate') return { node, reason: 'it failed here, and on-fail bans it from this node' };
-  return record.operation === 'stop' ? { node, reason: 'its stop failed here' } : undefined;
+    return { node: undefined, reason: { type: 'fatalFailure' } };
+  if (record.status === executionStatus.notInstalled) return { node, reason: { type: 'agentMissing' } };
+  if (isHopelessHere(record)) return { node, reason: { type: 'localFailure' } };
+  if (response === 'migrate') return { node, reason: { type: 'bannedByFailure' } };
+  return record.operation === 'stop' ? { node, reason: { type: 'failedStop' } } : undefined;
 }
 
 /** The highest role that the resource may have while the failure is outstanding. */

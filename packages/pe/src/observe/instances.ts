@@ -144,7 +144,7 @@ export class InstanceBuilder {
       kind: 'bundle',
       children,
       ...collective(definition, children),
-      bans: reason === undefined ? none : [{ node: undefined, reason }],
+      bans: reason === undefined ? none : [{ node: undefined, reason: { type: 'unsupported', detail: reason } }],
       max: replicas.length,
       nodeMax: definition.nodeMax,
       replicas,

@@ -1,5 +1,6 @@
 /** Connects the instances with each other and with their nodes, and applies the rules that need those links. */
 import { addScores } from '@systole/cib';
+import type { Cause } from './cause.ts';
 import {
   type ClusterState,
   type Draft,
@@ -58,8 +59,9 @@ function linkConnection(connection: Draft<PrimitiveInstance>, node: Draft<Node> 
   if (node === undefined || node.kind === 'member') return;
   node.connection = connection;
   connection.connectedNode = node;
-  if (node.whyUnsupported !== undefined) connection.bans = [{ node: undefined, reason: node.whyUnsupported }];
-  if (node.isShutdown) connection.roleLimit = { role: 'Stopped', reason: `${node.name} is shutting down` };
+  if (node.whyUnsupported !== undefined)
+    connection.bans = [{ node: undefined, reason: { type: 'unsupported', detail: node.whyUnsupported } }];
+  if (node.isShutdown) connection.roleLimit = { role: 'Stopped', reason: { type: 'shuttingDown', node } };
 }
 
 /** Whether a guest must be emptied and disconnected, so that it can be connected to its newly configured machine. */
@@ -85,7 +87,7 @@ function linkLauncher(observer: Observer, instance: Draft<PrimitiveInstance>, by
   if (changesMachine(instance))
     instance.bans = [
       ...instance.bans,
-      { node: undefined, reason: `its machine changes from ${launcher.id} to ${launcherId}` },
+      { node: undefined, reason: { type: 'machineChanges', from: launcher.id, to: launcherId } },
     ];
   launcher.launched = [...launcher.launched, instance];
   // The resource cannot leave a node on its own, so its failures must move its launcher.
@@ -101,7 +103,7 @@ function handleDuplicates(instance: Draft<PrimitiveInstance>): void {
   const counted = activeNodes.filter((node) => requires.endsWith('fencing') || (node.isOnline && !node.isUnclean));
   if (!instance.isManaged || counted.length <= (migration === undefined ? 1 : 2)) return;
   if (multipleActive === 'stop_only') {
-    const reason = 'it is active on several nodes, and multiple-active is stop_only';
+    const reason: Cause = { type: 'stopOnly' };
     instance.bans = [...instance.bans, { node: undefined, reason }];
   } else if (multipleActive === 'block') {
     const isShared = parent !== undefined && parent.kind !== 'clone' && parent.multipleActive === 'block';

@@ -4,6 +4,7 @@
  */
 import { followsDeparture, isReloadRecord, isSimulated, type OperationRecord, transitionsBetween } from '@systole/cib';
 import { exitCode as exit } from '@systole/kernel';
+import type { Cause } from './cause.ts';
 import { type History, isActiveRole, type Node, none, type Observation } from './cluster-state.ts';
 import { unknown } from './history.ts';
 import type { Observer } from './observer.ts';
@@ -173,7 +174,11 @@ function corrected(
     case 'failed': {
       // The source has been recovered, so a copy that the target itself has reported is the only one.
       if (migration.isSourceSettled && isActiveRole(observation.role)) return observation;
-      const reason = `its migration from ${migration.source.node.name} to ${migration.target.name} did not complete`;
+      const reason: Cause = {
+        type: 'incompleteMigration',
+        from: migration.source.node.name,
+        to: migration.target.name,
+      };
       return {
         ...observation,
         role,

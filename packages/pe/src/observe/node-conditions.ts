@@ -1,6 +1,7 @@
 /** Decides from a member's status entry whether it is online, still joining, safely down, or must be fenced. */
 import type { NodeState } from '@systole/cib';
 import { booleanOf, secondsOf, wholeNumber } from '../configuration/values.ts';
+import type { Cause } from './cause.ts';
 import type { Node } from './cluster-state.ts';
 import type { Setting } from './observer.ts';
 
@@ -28,13 +29,13 @@ interface Facts {
 }
 
 /** Each of these makes a node unclean, unless it is leaving gracefully or is down. The first match is the reason. */
-const hazards: readonly (readonly [reason: string, applies: (facts: Facts) => boolean])[] = [
-  ['it has not been seen since the cluster started', (node) => !node.isSeen],
-  ['it left the cluster without shutting down', (node) => node.isExpected && !node.isInMembership],
-  ['its daemon stopped unexpectedly', (node) => node.isExpected && !node.hasController],
-  ['its fencing was requested', (node) => node.isFencingRequested],
-  ['it did not join within node-pending-timeout', (node) => node.isOverdue],
-  ['it was not admitted to the cluster', (node) => node.isPresent && !node.isJoined && !node.isJoining],
+const hazards: readonly (readonly [reason: Cause, applies: (facts: Facts) => boolean])[] = [
+  [{ type: 'unseen' }, (node) => !node.isSeen],
+  [{ type: 'lost' }, (node) => node.isExpected && !node.isInMembership],
+  [{ type: 'daemonStopped' }, (node) => node.isExpected && !node.hasController],
+  [{ type: 'fencingRequested' }, (node) => node.isFencingRequested],
+  [{ type: 'joinOverdue' }, (node) => node.isOverdue],
+  [{ type: 'notAdmitted' }, (node) => node.isPresent && !node.isJoined && !node.isJoining],
 ];
 
 export type Condition = Pick<Node, 'isOnline' | 'isPending' | 'uncleanReason'>;
@@ -52,7 +53,7 @@ export function memberCondition(
   const { isInMembership, hasController, isLeaving } = facts;
   if (!options.isFencingEnabled) {
     const hasCrashed = facts.isExpected && isInMembership && !hasController && !isLeaving;
-    const uncleanReason = hasCrashed ? 'its daemon stopped unexpectedly' : undefined;
+    const uncleanReason: Cause | undefined = hasCrashed ? { type: 'daemonStopped' } : undefined;
     return { isOnline: facts.isPresent && facts.isJoined, isPending: false, uncleanReason };
   }
   if (facts.isDown) return offline;
@@ -62,7 +63,7 @@ export function memberCondition(
   return {
     isOnline,
     isPending: !isLeaving && hazard === undefined && !(facts.isExpected && facts.isJoined),
-    uncleanReason: hazard ?? (lacksQuorum ? 'its partition has no quorum, and no-quorum-policy is fence' : undefined),
+    uncleanReason: hazard ?? (lacksQuorum ? { type: 'fencedWithoutQuorum' } : undefined),
   };
 }
 

@@ -198,9 +198,7 @@ function failureState(
   const absences = histories.flatMap(({ node, observation }): readonly Ban[] => {
     const probe = observation.warnings.find(findsNothingInstalled);
     if (probe === undefined) return [];
-    return [
-      { node, reason: `a probe found that it cannot run here${probe.exitReason ? `: ${probe.exitReason}` : ''}` },
-    ];
+    return [{ node, reason: { type: 'notInstalled', detail: probe.exitReason ?? '' } }];
   });
   const lasting = all.filter(({ node }) => !backoffs.has(node));
   // A bundled primitive has no other node. Once its failure has been handled, a ban there would only keep it down.
@@ -220,7 +218,7 @@ function failureState(
     isBlocked: blocking.length > 0,
     hasIgnoredFailure: all.some(isExcused),
     // A failure is usually recorded twice.
-    bans: [...new Map(bans.map((ban) => [`${ban.node?.name} ${ban.reason}`, ban])).values()],
+    bans: [...new Map(bans.map((ban) => [`${ban.node?.name} ${JSON.stringify(ban.reason)}`, ban])).values()],
     roleLimit: limits.find(({ role }) => role === 'Stopped') ?? limits[0],
     lastFailures: new Map(all.filter((failure) => !isExcused(failure)).map(({ node, record }) => [node, record])),
     withheldFencing: blocking.flatMap(({ node, whyNotFenced: reason }) =>

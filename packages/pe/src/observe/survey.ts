@@ -4,6 +4,7 @@
  */
 import { isRemoteAgent } from '@systole/cib';
 import { executionStatus } from '@systole/kernel';
+import type { Cause } from './cause.ts';
 import { type Draft, type Failure, type History, isActiveRole, type Node, none } from './cluster-state.ts';
 import { launcherOf, type Link, linkOf } from './connected-nodes.ts';
 import { moreSevere } from './failure-policy.ts';
@@ -51,7 +52,7 @@ function surveyNode(observer: Observer, node: Draft<Node>): readonly Finding[] {
   const isTrusted =
     node.isOnline || node.isMaintenance || (node.kind === 'remote' && !observer.options.isFencingEnabled);
   const stranded = isTrusted ? undefined : findings.find(isManagedCopy)?.observed.name;
-  const doubt = stranded && `it is unreachable, and ${stranded} may still be running there`;
+  const doubt: Cause | undefined = stranded === undefined ? undefined : { type: 'mayStillRun', resource: stranded };
   if (link === undefined) node.uncleanReason ??= fault ?? doubt;
   else settleConnectedNode(observer, node, link, { fault, doubt, isCutOff: findings.some(wasNotDelivered) });
   node.isUnclean = node.uncleanReason !== undefined;
@@ -66,9 +67,9 @@ const wasNotDelivered = ({ observation }: Finding): boolean =>
 
 interface Evidence {
   /** A failure that requires fencing. */
-  readonly fault: string | undefined;
+  readonly fault: Cause | undefined;
   /** Something may be running there that the cluster cannot stop at present. */
-  readonly doubt: string | undefined;
+  readonly doubt: Cause | undefined;
   /** An operation could not be sent to the node. */
   readonly isCutOff: boolean;
 }
@@ -76,9 +77,8 @@ interface Evidence {
 function settleConnectedNode(observer: Observer, node: Draft<Node>, link: Link, evidence: Evidence): void {
   const { observedResources } = observer;
   const connection = observedResources.named(node.name);
-  if (evidence.isCutOff) fail(connection, { reason: `an operation could not be sent to ${node.name}` });
-  const doubt =
-    evidence.doubt ?? (isUnseen(observer, node, link) ? 'it has not been seen since the cluster started' : undefined);
+  if (evidence.isCutOff) fail(connection, { reason: { type: 'undelivered', node } });
+  const doubt: Cause | undefined = evidence.doubt ?? (isUnseen(observer, node, link) ? { type: 'unseen' } : undefined);
   // Reconnecting resolves a doubt about a detached node, so it alone is no reason for a reset.
   const reason = evidence.fault ?? (link.state === 'detached' ? undefined : doubt);
   if (node.kind === 'remote') {
@@ -137,7 +137,7 @@ function observeNode(observer: Observer, node: Node, link: Link | undefined): re
     // Fencing replaces every other response.
     if (node.isUnclean && observation.failure !== undefined) observation = { ...observation, failure: undefined };
     if (hasLostResources && isActive && observed.definition.settings.isManaged && !node.isMaintenance) {
-      const failure: Failure = { response: 'restart', record: undefined, reason: `${node.name} is down` };
+      const failure: Failure = { response: 'restart', record: undefined, reason: { type: 'nodeDown', node } };
       observation = { ...observation, failure: observation.failure ?? failure };
     }
     observed.histories.push({ node, source, observation });

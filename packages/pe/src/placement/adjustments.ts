@@ -1,4 +1,5 @@
 /** What the repair stage changes in the input of placement. */
+import type { Cause } from '../observe/cause.ts';
 import { type Instance, lineage, type Node } from '../observe/cluster-state.ts';
 
 export interface Adjustments {
@@ -19,7 +20,7 @@ export interface Restriction {
   /** The resource is pinned to its other nodes, so it claims their capacity before any other resource. */
   readonly isPin?: true;
   /** A clause that can follow "because". */
-  readonly reason: string;
+  readonly reason: Cause;
 }
 
 export type Restrictions = ReadonlyMap<string, readonly Restriction[]>;

@@ -1,6 +1,7 @@
 /** The choices made so far, and what they leave for the remaining resources. This is the stage's only mutable state. */
 import { INFINITY, type Score } from '@systole/cib';
 import { lacksFencing } from '../configuration/options.ts';
+import type { Cause } from '../observe/cause.ts';
 import {
   type ClusterState,
   type Instance,
@@ -53,7 +54,7 @@ export class Board {
   readonly collectives = new Map<Instance, Standing>();
   readonly tolerated = new Map<Link, Set<Node>>();
   readonly promotionScores = new Map<Instance, Score>();
-  readonly promotionBars = new Map<Instance, string>();
+  readonly promotionBars = new Map<Instance, Cause>();
   /** The primitives whose turn has come, with their scores after the first `followed` of their links to primaries. */
   readonly waiting = new Map<Instance, { followed: number; hasHeard: boolean; scores: ScoreSheet }>();
   readonly #loss: TicketLoss;

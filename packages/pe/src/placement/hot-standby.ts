@@ -1,6 +1,7 @@
 /** What is colocated with a hot standby clone follows an instance that is serving, and stays where it is if none is. */
 import { failsClients, INFINITY, unclaimedAddress } from '@systole/cib';
 import { nodeToLeave } from '../constraints/roll.ts';
+import type { Unfit } from '../observe/cause.ts';
 import { type CloneInstance, type ClusterState, type Node, primitivesOf } from '../observe/cluster-state.ts';
 import { isRunningOn, isServing, takeoverTime, unreliableUntil } from '../observe/hot-standby.ts';
 import { verdictAwaitedUntil, verdictOn } from '../observe/verdicts.ts';
@@ -75,7 +76,7 @@ export function avoidUnready(
   const hasAlternative = board
     .candidates(scores)
     .some((node) => scores.on(node) >= 0 && !unready.includes(node) && isServing(clone, node));
-  const reason = `${clone.id} is not ready to serve there`;
+  const reason = { type: 'unfit', resource: clone.id, why: 'notReady' } as const;
   return scores.banning(
     { type: 'status', reason },
     (node) => hasAlternative && unready.includes(node) && !isMoveTarget(scores, node),
@@ -121,19 +122,17 @@ export function followServing(
   if (allowed.size === 0 && !mayBeServedElsewhere(state)) return undefined;
   if (allowed.size === 0)
     for (const node of lastResorts(state.nodes.filter(stays), dependent, clone)) allowed.add(node);
-  const whyNot = (node: Node): string => {
-    if (node === restarting) return 'is about to restart';
+  const whyNot = (node: Node): Unfit => {
+    if (node === restarting) return 'restarting';
     if (unreachable.includes(node))
-      return verdictOn(clone, node)?.state === 'unreachable'
-        ? 'cannot be reached by clients'
-        : 'has never answered a client probe';
-    if (usable.includes(node)) return 'is still being tested by the client probes';
-    return isFlapping(node) ? 'keeps failing its health check' : 'is not ready to serve';
+      return verdictOn(clone, node)?.state === 'unreachable' ? 'unreachable' : 'neverReached';
+    if (usable.includes(node)) return 'untested';
+    return isFlapping(node) ? 'flapping' : 'notReady';
   };
   return scores.banning(
     (node) => ({
       type: 'status',
-      reason: `${clone.id} ${whyNot(node)} on ${node.name}`,
+      reason: { type: 'unfit', resource: clone.id, why: whyNot(node) },
     }),
     (node) => !allowed.has(node) && scores.on(node) > -INFINITY,
   );

@@ -1,5 +1,6 @@
 /** Distributes the instances of a clone, or the containers of a bundle, over the nodes. */
 import { INFINITY } from '@systole/cib';
+import type { Cause } from '../observe/cause.ts';
 import {
   type BundleInstance,
   type CloneInstance,
@@ -174,7 +175,7 @@ class Seating {
     for (const { index } of ceded) isFull[index] = true;
     const scores = ownScores(lead).banning({ type: 'limit' }, (node) => isFull[node.index] === true);
     if (this.#closed.length === 0) return scores;
-    const reason = `${this.#collective.id} has a negative score there`;
+    const reason: Cause = { type: 'negativeScore', resource: this.#collective.id };
     return scores.banning({ type: 'status', reason }, (node) => this.#closed.includes(node));
   }
 

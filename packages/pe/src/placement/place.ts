@@ -106,7 +106,7 @@ function placeReplicaConnection(context: Context, connection: PrimitiveInstance,
   let scores = context.ownScores(connection);
   if (host !== undefined && relay !== undefined)
     scores = scores.banning(
-      { type: 'status', reason: `it must run with the connection to ${host.name}` },
+      { type: 'status', reason: { type: 'withConnection', node: host } },
       (node) => node !== relay,
     );
   placePrimitive(context, connection, scores);

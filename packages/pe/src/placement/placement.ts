@@ -1,5 +1,6 @@
 /** The result of the placement stage: the desired node and role of every primitive. */
 import type { Score } from '@systole/cib';
+import type { Cause } from '../observe/cause.ts';
 import type { ActiveRole, Instance, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
 import type { Link, Links } from './links.ts';
 import type { ScoreSheet } from './score-sheet.ts';
@@ -31,7 +32,7 @@ export interface Placement {
   /** For the instances of promotable clones that have a node. A negative score rules out promotion. */
   readonly promotionScores: ReadonlyMap<Instance, Score>;
   /** For the instances that may not be promoted whatever their score: why, as a clause that can follow "because". */
-  readonly promotionBars: ReadonlyMap<Instance, string>;
+  readonly promotionBars: ReadonlyMap<Instance, Cause>;
   readonly links: Links;
   /** A resource's scores before any colocation or restriction. */
   readonly ownScores: (instance: Instance) => ScoreSheet;
@@ -40,7 +41,7 @@ export interface Placement {
   /** Where a dependent violates a mandatory colocation. It may stay as it is, but may not enter that role again. */
   readonly tolerated: ReadonlyMap<Link, ReadonlySet<Node>>;
   /** The nodes to fence because of `loss-policy=fence`, with the reason. */
-  readonly ticketFencing: ReadonlyMap<Node, string>;
+  readonly ticketFencing: ReadonlyMap<Node, Cause>;
   /** The primitives that must be left as they are because of `loss-policy=freeze`. */
   readonly frozen: ReadonlySet<Instance>;
   /** Whether the configuration offers the node to the resource at all, with whatever score. */

@@ -1,17 +1,15 @@
 /** The scores that a resource has by itself, regardless of where other resources are placed. */
 import {
   addressHoldPrefix,
-  describeAddressHold,
-  describeLinkProblem,
   INFINITY,
   isAddressAgent,
   linkProblemPrefix,
   mustRunOnce,
   parseAddressHold,
   parseLinkProblem,
-  type StatelessOnlyCause,
 } from '@systole/cib';
 import type { Constraints } from '../constraints/relations.ts';
+import type { Cause } from '../observe/cause.ts';
 import {
   cloneOf,
   type ClusterState,
@@ -191,8 +189,7 @@ function stickiness(scores: ScoreSheet, instance: PrimitiveInstance, { board, up
   const { activeNodes, stickiness: score } = instance;
   const [node] = activeNodes;
   if (node === undefined || uprooted?.has(instance) === true) return scores;
-  if (instance.cannotStop)
-    return scores.plusOn(node, { type: 'status', reason: 'it cannot be stopped there' }, INFINITY);
+  if (instance.cannotStop) return scores.plusOn(node, { type: 'status', reason: { type: 'cannotStop' } }, INFINITY);
   if (!instance.isManaged || board.isFrozen(instance)) {
     // A copy that is merely frozen, or blocked as a duplicate, has no claim to its node that others should respect.
     const { copies, definition } = instance;
@@ -200,7 +197,7 @@ function stickiness(scores: ScoreSheet, instance: PrimitiveInstance, { board, up
       (copy) => !definition.settings.isManaged || copy.node.isMaintenance || copy.failure?.response === 'block',
     );
     const held = first === -1 ? [] : copies.slice(first);
-    const reason = 'it is unmanaged, so it stays on its current node';
+    const reason: Cause = { type: 'staysUnmanaged' };
     return held.reduce((sum, copy) => sum.plusOn(copy.node, { type: 'status', reason }, INFINITY), scores);
   }
   if (activeNodes.length === 1) return score > 0 ? scores.plusOn(node, { type: 'stickiness' }, score) : scores;
@@ -215,7 +212,7 @@ const inPlaceScore = 10_000;
 function restartInPlace(scores: ScoreSheet, instance: PrimitiveInstance): ScoreSheet {
   const nodes = restartRequestOf(instance.definition)?.nodes;
   if (nodes === undefined) return scores;
-  const source = { type: 'status', reason: 'it is being restarted there' } as const;
+  const source = { type: 'status', reason: { type: 'restarting' } } as const;
   return scores.plus(source, ({ name }) => (nodes.includes(name) ? Math.max(inPlaceScore, instance.stickiness) : 0));
 }
 
@@ -223,7 +220,7 @@ function restartInPlace(scores: ScoreSheet, instance: PrimitiveInstance): ScoreS
 function localData(scores: ScoreSheet, instance: PrimitiveInstance, { state }: Inputs): ScoreSheet {
   const home = localDataNode(state, instance);
   if (home === undefined) return scores;
-  return scores.banning({ type: 'status', reason: `its data is only on ${home}` }, ({ name }) => name !== home);
+  return scores.banning({ type: 'status', reason: { type: 'localData', home } }, ({ name }) => name !== home);
 }
 
 /** After a split brain, the duplicate that has run longest is the one that most clients are using. */
@@ -257,13 +254,8 @@ function nodeKinds(scores: ScoreSheet, instance: PrimitiveInstance): ScoreSheet 
     return scores.banning({ type: 'remote' }, ({ kind }) => kind !== 'member');
   const home = enclosingNode(instance);
   if (home === undefined) return scores;
-  return scores.banning({ type: 'status', reason: `it must run inside ${home.name}` }, (node) => node !== home);
+  return scores.banning({ type: 'status', reason: { type: 'inside', node: home } }, (node) => node !== home);
 }
-
-const statelessOnlyReasons: Readonly<Record<StatelessOnlyCause, string>> = {
-  'no-watchdog': 'the watchdog device of the node is missing, so it runs only stateless resources',
-  'quorum-ending': 'nodes that are shutting down will take quorum with them',
-};
 
 function statelessOnly(given: ScoreSheet, instance: PrimitiveInstance, { state }: Inputs): ScoreSheet {
   const { isManaged, recoveryClass, isFenceDevice, isConnection } = instance;
@@ -274,8 +266,7 @@ function statelessOnly(given: ScoreSheet, instance: PrimitiveInstance, { state }
   for (const node of state.nodes) {
     const isTooLate = isQuorumEnding && node.kind !== 'member' && !instance.activeNodes.includes(node);
     const cause = isTooLate ? 'quorum-ending' : node.statelessOnly;
-    if (cause !== undefined)
-      scores = scores.plusOn(node, { type: 'status', reason: statelessOnlyReasons[cause] }, -INFINITY);
+    if (cause !== undefined) scores = scores.plusOn(node, { type: 'status', reason: { type: cause } }, -INFINITY);
   }
   return scores;
 }
@@ -293,7 +284,10 @@ function addressHolds(given: ScoreSheet, instance: PrimitiveInstance, { state }:
     const isHolder = instance.activeNodes.includes(node);
     if (hold === undefined || (isHolder && hold.kind === 'asking')) continue;
     const isYielded = isHolder && !state.hasQuorum;
-    scores = scores.banning({ type: 'status', reason: describeAddressHold(hold) }, (one) => isYielded || one === node);
+    scores = scores.banning(
+      { type: 'status', reason: { type: 'addressHold', hold } },
+      (one) => isYielded || one === node,
+    );
   }
   return scores;
 }
@@ -318,7 +312,7 @@ function linkProblems(
   for (const node of state.nodes) {
     const problem = problems[node.index];
     if (problem !== undefined && (mustLeave || problem.kind === 'missing'))
-      scores = scores.plusOn(node, { type: 'status', reason: describeLinkProblem(problem) }, -INFINITY);
+      scores = scores.plusOn(node, { type: 'status', reason: { type: 'link', problem } }, -INFINITY);
   }
   return scores;
 }

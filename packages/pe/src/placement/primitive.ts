@@ -1,4 +1,5 @@
 /** Chooses the node of one primitive. */
+import type { Cause } from '../observe/cause.ts';
 import {
   cloneOf,
   type ClusterState,
@@ -61,7 +62,7 @@ function confined(state: ClusterState, instance: PrimitiveInstance, scores: Scor
   const stop = whyStopped(state, instance);
   if (stop !== undefined) return scores.banning(stop);
   if (!isHeldWithoutQuorum(state, instance)) return scores;
-  const reason = 'resources do not move to another node without quorum';
+  const reason: Cause = { type: 'frozenWithoutQuorum' };
   return scores.banning({ type: 'status', reason }, (node) => !instance.activeNodes.includes(node));
 }
 
@@ -69,9 +70,9 @@ function whyStopped(
   { options }: ClusterState,
   { isRemoved, targetRole, roleLimit }: PrimitiveInstance,
 ): Source | undefined {
-  if (isRemoved) return { type: 'status', reason: 'it is no longer configured' };
+  if (isRemoved) return { type: 'status', reason: { type: 'removed' } };
   if (targetRole === 'Stopped' || roleLimit?.role === 'Stopped') return { type: 'targetRole' };
-  return options.stopsAll ? { type: 'status', reason: 'stop-all-resources is set' } : undefined;
+  return options.stopsAll ? { type: 'status', reason: { type: 'stopAll' } } : undefined;
 }
 
 function isHeldWithoutQuorum({ hasQuorum, options }: ClusterState, instance: PrimitiveInstance): boolean {

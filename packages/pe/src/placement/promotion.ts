@@ -7,6 +7,7 @@ import {
   replicationAttribute,
   type Score,
 } from '@systole/cib';
+import type { Cause } from '../observe/cause.ts';
 import { type CloneInstance, type Instance, type Node, primitivesOf, rank } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
 import { asRanking, considerDependents } from './dependents.ts';
@@ -27,7 +28,7 @@ interface Candidate {
   readonly host: Node;
 }
 
-const unreadyReplicaBar = 'its agent does not report it as ready to take over';
+const unreadyReplicaBar: Cause = { type: 'unreadyReplica' };
 
 export function promoteInstances(context: Context, clone: CloneInstance): void {
   const { board } = context;
@@ -221,10 +222,10 @@ function fitnessOf(context: Context, candidate: Candidate, primaries: readonly L
   // A group whose anti-colocations outweigh its priority is not promoted.
   const isRepelled =
     instance.kind === 'group' && colocated + Math.max(0, instance.priority) < 0 && !isIncumbent(candidate);
-  const bar =
+  const bar: Cause | undefined =
     whyBarred(context, candidate) ??
     (worst !== undefined && (isDecisive || isRepelled)
-      ? `colocation ${worst.link.id} with ${worst.link.primary.id} rules out ${host.name}`
+      ? { type: 'ruledOut', constraint: worst.link.id, resource: worst.link.primary.id, node: host }
       : undefined);
   if (bar === undefined) return score;
   board.promotionBars.set(instance, bar);
@@ -262,22 +263,22 @@ function linkEffect({ board }: Context, link: Link, candidate: Candidate, isNear
 }
 
 /** Why the instance may not be promoted, whatever its score. */
-function whyBarred(context: Context, { instance, node, host }: Candidate): string | undefined {
+function whyBarred(context: Context, { instance, node, host }: Candidate): Cause | undefined {
   const { state, constraints, board, restrictions } = context;
   // A guest whose machine or container has no node, or depends on this very clone, cannot be relied on.
   const launcher = node.connection?.launcher;
   if (launcher !== undefined && board.placeOf(launcher)?.node === undefined)
-    return `${launcher.id}, in which it runs, has no node`;
-  if (node.isStandby) return `${node.name} is in standby`;
+    return { type: 'machineUnplaced', resource: launcher.id };
+  if (node.isStandby) return { type: 'standby', node };
   const stopped = instance.children.find((member) => board.placeOf(member)?.node === undefined);
-  if (stopped !== undefined) return `its group is promoted as a whole, and ${stopped.id} will not run`;
+  if (stopped !== undefined) return { type: 'memberUnplaced', resource: stopped.id };
   const ticket = inherited(constraints.ticketsOf, instance).find(forbidsPromotion)?.ticket;
-  if (ticket !== undefined) return `ticket ${ticket} is not granted`;
+  if (ticket !== undefined) return { type: 'ticketMissing', ticket };
   const policy = state.hasQuorum || instance.requires === 'nothing' ? undefined : state.options.noQuorumPolicy;
   if (policy === 'demote' || (policy === 'freeze' && instance.role !== 'Promoted'))
-    return `this partition has no quorum, and no-quorum-policy is ${policy}`;
+    return { type: 'quorumPolicy', policy };
   for (const primitive of primitivesOf(instance)) {
-    if (primitive.targetRole === 'Unpromoted') return 'target-role does not allow promotion';
+    if (primitive.targetRole === 'Unpromoted') return { type: 'keptUnpromoted' };
     if (primitive.roleLimit?.role === 'Unpromoted') return primitive.roleLimit.reason;
     for (const { isForPromotion, nodes, reason } of restrictionsOn(restrictions, primitive))
       if (isForPromotion && nodes.includes(host)) return reason;

@@ -3,6 +3,7 @@
  * resources can share one, and a contribution can be tried and then discarded.
  */
 import { addScores, INFINITY, type Score } from '@systole/cib';
+import type { Cause } from '../observe/cause.ts';
 import type { Instance, Node } from '../observe/cluster-state.ts';
 
 /** A utilization attribute of which a node has too little. */
@@ -14,7 +15,7 @@ export interface Shortage {
 
 /** Why a score was added. */
 export type Source =
-  | { readonly type: 'status'; readonly reason: string }
+  | { readonly type: 'status'; readonly reason: Cause }
   | { readonly type: 'location'; readonly constraint: string; readonly rule: string | undefined }
   | { readonly type: 'failures'; readonly count: number; readonly threshold: number }
   | { readonly type: 'ticket'; readonly ticket: string; readonly constraint: string }

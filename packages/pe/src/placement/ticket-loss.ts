@@ -1,5 +1,6 @@
 /** What follows for a resource when this site does not hold its ticket. */
 import type { Constraints, TicketRelation } from '../constraints/relations.ts';
+import type { Cause } from '../observe/cause.ts';
 import { type Instance, type Node, primitivesOf } from '../observe/cluster-state.ts';
 
 const isMissing = ({ isGranted, isStandby }: TicketRelation): boolean => !isGranted || isStandby;
@@ -11,13 +12,13 @@ export const forbidsPromotion = (relation: TicketRelation): boolean =>
   isMissing(relation) && relation.role === 'Promoted';
 
 export interface TicketLoss {
-  readonly ticketFencing: ReadonlyMap<Node, string>;
+  readonly ticketFencing: ReadonlyMap<Node, Cause>;
   readonly frozen: ReadonlySet<Instance>;
 }
 
 /** Standby is the graceful way to give up a ticket, so only a revocation fences or freezes. */
 export function ticketLoss({ tickets }: Constraints): TicketLoss {
-  const ticketFencing = new Map<Node, string>();
+  const ticketFencing = new Map<Node, Cause>();
   const frozen = new Set<Instance>();
   for (const { ticket, resource, role, lossPolicy, isGranted } of tickets) {
     if (isGranted) continue;
@@ -26,7 +27,7 @@ export function ticketLoss({ tickets }: Constraints): TicketLoss {
         if (role !== undefined && copy.role !== role) continue;
         if (lossPolicy === 'freeze') frozen.add(primitive);
         if (lossPolicy === 'fence')
-          ticketFencing.set(copy.node, `ticket ${ticket} was revoked, and ${primitive.id} has loss-policy=fence`);
+          ticketFencing.set(copy.node, { type: 'ticketRevoked', ticket, resource: primitive.id });
       }
     }
   }

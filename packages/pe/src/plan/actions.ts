@@ -2,10 +2,10 @@
 import { INFINITY } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import type { TransitionAction } from '../graph/transition.ts';
+import { participles } from '../observe/cause.ts';
 import { cloneOf, type ClusterState, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
 import { agentAction, type DraftAction, mayDependOnNode } from '../operations/agent-action.ts';
 import { fenceAction } from '../operations/fencing.ts';
-import { participles } from './decide/cause.ts';
 import type { Decisions } from './decide/outcomes.ts';
 import { isActivation, verbs } from './decide/verbs.ts';
 import { usesOldConnection } from './sequence/remote-nodes.ts';

@@ -2,7 +2,8 @@
  * The cluster cannot stop or move a resource that is unmanaged or in maintenance, so it must not take away what that
  * resource relies on. A prerequisite still leaves if it has failed, if it may not stay, or if the operator moves it.
  */
-import { temporaryConstraint } from '@systole/cib';
+import { type ResourceNames, temporaryConstraint } from '@systole/cib';
+import { type Cause, describeCause } from '../observe/cause.ts';
 import type { Node, PrimitiveInstance } from '../observe/cluster-state.ts';
 import { hasSucceeded } from '../observe/records.ts';
 import type { Restriction } from '../placement/adjustments.ts';
@@ -41,14 +42,22 @@ export function pinsIn(plan: Outcomes): readonly Pin[] {
   return [...needed.values()]
     .filter(({ goal }) => mayStay(plan, goal))
     .flatMap(({ goal, by }) => {
-      const reason = `${by.configId} depends on it and is ${by.isMaintenance ? 'in maintenance' : by.isManaged ? 'unable to stop' : 'unmanaged'}`;
+      const reason: Cause = {
+        type: 'neededBy',
+        resource: by.configId,
+        state: by.isMaintenance ? 'maintenance' : by.isManaged ? 'cannotStop' : 'unmanaged',
+      };
       const homes = homesOf(goal);
       // A rival that came to its node would evict it.
       const elsewhere = hostsIn(plan).filter((node) => !homes.includes(node));
       const rivals = rivalsOf(plan, [goal])
         .filter((rival) => !homesOf(rival).some((node) => homes.includes(node)))
         .map((rival) =>
-          confinement(plan, rival, elsewhere, `it would evict ${goal.instance.configId}, which ${by.configId} needs`),
+          confinement(plan, rival, elsewhere, {
+            type: 'evicts',
+            resource: goal.instance.configId,
+            neededBy: by.configId,
+          }),
         );
       const own: Restriction = { ...confinement(plan, goal, homes, reason), isPin: true };
       return [own, ...rivals].map((restriction) => ({ goal, restriction }));
@@ -56,7 +65,7 @@ export function pinsIn(plan: Outcomes): readonly Pin[] {
 }
 
 /** Returns a function that gives a sentence for each pin that keeps something in place which an instance must run with. */
-export function pinDescriber(plan: Outcomes): (instance: PrimitiveInstance) => readonly string[] {
+export function pinDescriber(plan: Outcomes, names: ResourceNames): (instance: PrimitiveInstance) => readonly string[] {
   const pins = pinsIn(plan).filter((pin) => pin.restriction.isPin === true && isKeptIn(plan, pin));
   return (instance) => {
     if (pins.length === 0) return [];
@@ -65,7 +74,7 @@ export function pinDescriber(plan: Outcomes): (instance: PrimitiveInstance) => r
       .filter(({ goal }) => support.has(keyOf(goal)))
       .map(({ goal, restriction }) => {
         const nodes = homesOf(goal).map(({ name }) => name);
-        return `${goal.instance.configId} stays ${goal.isPromoted ? 'promoted ' : ''}on ${nodes.join(', ')}, because ${restriction.reason}`;
+        return `${names.of(goal.instance.configId)} stays ${goal.isPromoted ? 'promoted ' : ''}on ${nodes.join(', ')}, because ${describeCause(restriction.reason, names)}`;
       });
   };
 }

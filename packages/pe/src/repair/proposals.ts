@@ -1,5 +1,6 @@
 /** Proposes restrictions under which placement might run more. A proposal need not be right, because each one is tried. */
 import { INFINITY } from '@systole/cib';
+import type { Cause } from '../observe/cause.ts';
 import {
   type Instance,
   isToBeStopped,
@@ -10,7 +11,7 @@ import {
 } from '../observe/cluster-state.ts';
 import type { Restriction } from '../placement/adjustments.ts';
 import { inherited } from '../placement/scope.ts';
-import { type Cause, describeCause } from '../plan/decide/cause.ts';
+import type { PlanCause } from '../plan/decide/cause.ts';
 import { hostOf } from '../plan/decide/configured-dependencies.ts';
 import type { Outcomes } from '../plan/decide/outcomes.ts';
 import {
@@ -36,7 +37,7 @@ function subjectOf(instance: PrimitiveInstance): Instance {
 /** `movable` covers the instances that might run on another node, and `everywhere` those that no node would accept. */
 export type Scope = 'movable' | 'everywhere' | 'all';
 
-const isLocal = (cause: Cause): boolean =>
+const isLocal = (cause: PlanCause): boolean =>
   cause.type === 'partnerless' || (cause.type === 'lacks' && cause.isLocal === true);
 
 /**
@@ -55,7 +56,7 @@ export function withoutRefusedPlaces(plan: Outcomes, scope: Scope): readonly Res
     if (scope === 'everywhere' && isLocal(cause)) return [];
     const subject = subjectOf(instance);
     const nodes = hosts.filter((node) => node === host || !(isLocal(cause) || subject.activeNodes.includes(node)));
-    return [{ resource: subject.configId, isForPromotion: isPromoted, nodes, reason: describeCause(cause) }];
+    return [{ resource: subject.configId, isForPromotion: isPromoted, nodes, reason: cause }];
   });
 }
 
@@ -78,7 +79,7 @@ export function uprootedIn(plan: Outcomes): readonly PrimitiveInstance[] {
  * Returns nothing if a part may not go there, or if placement has already had that choice.
  */
 export function gatheringOn(plan: Outcomes, support: readonly Support[], node: Node): readonly Restriction[] {
-  const reason = `${support[0]?.instance.configId} could not run on ${node.name} otherwise`;
+  const reason: Cause = { type: 'makesRoom', resource: support[0]?.instance.configId ?? '', node };
   const restrictions: Restriction[] = [];
   let changesSomething = false;
   for (const part of support) {
@@ -98,7 +99,7 @@ export function gatheringOn(plan: Outcomes, support: readonly Support[], node: N
   return [...restrictions, ...rivalsOf(plan, support).flatMap((rival) => staying(plan, rival, reason) ?? [])];
 }
 
-export const confinement = (plan: Outcomes, goal: Goal, kept: readonly Node[], reason: string): Restriction => ({
+export const confinement = (plan: Outcomes, goal: Goal, kept: readonly Node[], reason: Cause): Restriction => ({
   resource: subjectOf(goal.instance).configId,
   isForPromotion: goal.isPromoted,
   nodes: hostsIn(plan).filter((node) => !kept.includes(node)),
@@ -107,7 +108,7 @@ export const confinement = (plan: Outcomes, goal: Goal, kept: readonly Node[], r
 
 /** Confines the primitives to the nodes and roles that the plan gives them. Those without a node remain free. */
 export function asPlanned(plan: Outcomes, primitives: readonly PrimitiveInstance[]): readonly Restriction[] {
-  const reason = 'it keeps its place while other resources are recovered';
+  const reason: Cause = { type: 'keepsPlace' };
   return [...Map.groupBy(primitives, ({ configId }) => configId)].flatMap(([resource, copies]) => {
     const except = (kept: readonly Node[], isForPromotion: boolean): readonly Restriction[] =>
       kept.length === 0
@@ -121,7 +122,7 @@ export function asPlanned(plan: Outcomes, primitives: readonly PrimitiveInstance
 }
 
 /** Keeps a goal where it runs now, unless it has to leave, or the operator has sent it elsewhere. */
-function staying(plan: Outcomes, goal: Goal, reason: string): Restriction | undefined {
+function staying(plan: Outcomes, goal: Goal, reason: Cause): Restriction | undefined {
   const { instance } = goal;
   const homes = homesOf(goal);
   const isSentAway = inherited(plan.constraints.locationsOf, instance).some(({ scores }) =>
@@ -138,7 +139,7 @@ export function standstillOf(
   resources: Iterable<Instance>,
   { instance }: Goal,
 ): readonly Restriction[] {
-  const reason = `${instance.configId} could not keep running otherwise`;
+  const reason: Cause = { type: 'keepsRunning', resource: instance.configId };
   const held = goalsOf([...resources].flatMap(primitivesOf)).flatMap((goal) => {
     const restriction = staying(plan, goal, reason);
     const moves = seatsOf(plan, goal).some((seat) => restriction?.nodes.includes(seat));

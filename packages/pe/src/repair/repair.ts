@@ -318,7 +318,7 @@ function withoutPromotion(plan: Outcomes, goal: Goal): Restriction | undefined {
   const link = plan.placement.links
     .fromDependents(topOf(goal.instance, true))
     .find(({ score, primaryRole }) => score <= -INFINITY && primaryRole === 'Promoted');
-  return link && confinement(plan, promoted, [], `its promotion would stop ${link.dependent.configId}`);
+  return link && confinement(plan, promoted, [], { type: 'promotionStops', resource: link.dependent.configId });
 }
 
 /** Blocked goals that are waiting for capacity would inherit the freed places, and give them up one trial at a time. */
@@ -332,7 +332,7 @@ function withoutSuccessors(plan: Outcomes): readonly Restriction[] {
   return missingGoals(plan)
     .filter((goal) => !goal.isPromoted && homesOf(goal).length === 0 && blockedGoals(plan).waiting.has(keyOf(goal)))
     .filter(lacksCapacity)
-    .map((goal) => confinement(plan, goal, [], 'one of its prerequisites cannot start'));
+    .map((goal) => confinement(plan, goal, [], { type: 'prerequisite' }));
 }
 
 const covers = (known: Restriction, one: Restriction): boolean =>

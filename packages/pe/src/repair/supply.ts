@@ -1,11 +1,15 @@
 /** What a plan provides: the instances that have a node and a role, and whose mandatory prerequisites let them take it. */
 import type { ClusterState, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
-import { type Cause, isRefusal } from '../plan/decide/cause.ts';
+import { type PlanCause, isRefusal } from '../plan/decide/cause.ts';
 import type { Outcomes } from '../plan/decide/outcomes.ts';
 import { type Goal, goalsOf } from './goals.ts';
 
 /** The missing prerequisite of a start or promotion. */
-export function refusalOf(plan: Outcomes, instance: PrimitiveInstance, verb: 'start' | 'promote'): Cause | undefined {
+export function refusalOf(
+  plan: Outcomes,
+  instance: PrimitiveInstance,
+  verb: 'start' | 'promote',
+): PlanCause | undefined {
   const obstacle = plan.outcomeOf(instance)[verb]?.obstacle;
   return isRefusal(obstacle) ? obstacle : undefined;
 }

@@ -1,6 +1,7 @@
 /** What the failover of a service waits for. */
 import type { FailoverRequirements } from '@systole/api';
 import {
+  clusterOption,
   clusterWait,
   type Configuration,
   fastFailoversOf,
@@ -11,13 +12,18 @@ import {
 } from '@systole/cib';
 import { defined, formatDuration } from '@systole/kernel';
 
+const waitOf = (configuration: Configuration): Pick<FailoverRequirements, 'waitsFor' | 'needsFencing'> => ({
+  ...defined({ waitsFor: clusterWait(configuration) }),
+  ...(clusterOption(configuration, 'fencing-enabled') && { needsFencing: true }),
+});
+
 /** The failover of a service that consists of these top-level resources. */
 export function describeFailover(configuration: Configuration, ids: readonly string[]): FailoverRequirements {
   const fast = fastFailoversOf(configuration).find(({ service }) => ids.includes(service.name));
   if (fast?.service.volume !== undefined)
     return {
       recoveryClass: recoveryOf(configuration, fast.service.name).class,
-      ...defined({ waitsFor: clusterWait(configuration) }),
+      ...waitOf(configuration),
       reason: fast.obstacle ?? 'no node has a lease for it',
       isFast: false,
     };
@@ -25,10 +31,9 @@ export function describeFailover(configuration: Configuration, ids: readonly str
     ids.find((id) => recoveryOf(configuration, id).class === wanted);
   const slowest = withClass('exclusive') ?? withClass('dependent');
   if (slowest !== undefined) {
-    const waitsFor = clusterWait(configuration);
     return {
       recoveryClass: recoveryOf(configuration, slowest).class,
-      ...(waitsFor === undefined ? {} : { waitsFor }),
+      ...waitOf(configuration),
       reason: whyNotStateless(configuration, slowest) ?? '',
     };
   }

@@ -1,15 +1,17 @@
 /** The state of a service on each node, as far as its procedures need it. */
 import {
+  configuredNames,
   failsClients,
   healthOf,
-  reachabilityIn,
   type OperationRecord,
-  type ServiceParts,
+  reachabilityIn,
   reasonCodeOf,
   reasonCodes,
+  type ServiceParts,
 } from '@systole/cib';
 import {
   type ClusterState,
+  describeCause,
   isPrimitive,
   nodesAwaitingRestart,
   originOf,
@@ -132,7 +134,7 @@ export const problemsOf = (state: ClusterState, primitives: readonly string[]): 
           resource,
           node,
           what: record.operation === 'monitor' ? 'failed after its start' : `failed to ${record.operation}`,
-          reason: record.exitReason || reason,
+          reason: record.exitReason || describeCause(reason, configuredNames(state.cib.configuration)),
           reasonCode: reasonCodeOf(record),
           isFailure: true,
         })),

@@ -74,7 +74,7 @@ export function promotionObstacle(name: string, own: CopyState, other: CopyState
   if (isUnusable(own))
     return `the copy on ${own.node} has no usable file system (${own.replication.cause ?? own.replication.state}). Bring ${other.node} back, or restore a backup`;
   if (other.isPrimary && !isUnusable(other))
-    return `${other.node} is the primary, and has the current data. To move the service, run: ${sh`systole resource move ${name} ${own.node}`}`;
+    return `${other.node} is the primary, and has the current data. To move the service, run: ${sh`systole service move ${name} ${own.node}`}`;
   if (other.isOnline && other.isSole && other.replication !== undefined && !isUnusable(other))
     return `${other.node} is online, and has the current data. To find out why ${name} does not run there, run: systole status`;
   return undefined;

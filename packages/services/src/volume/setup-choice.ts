@@ -128,7 +128,7 @@ export function setupObjections(choice: SetupChoice): VolumeObjections {
     ...(elsewhere === undefined
       ? []
       : [
-          `${name} is running on ${elsewhere}, but the data is on ${from.node}. Move it there first: ${sh`systole resource move ${name} ${from.node}`}`,
+          `${name} is running on ${elsewhere}, but the data is on ${from.node}. Move it there first: ${sh`systole service move ${name} ${from.node}`}`,
         ]),
     ...byText(pair, (one) => protectionProblems(one, protectionOf(request))),
     ...storageProblems(storage, pair, {

@@ -1,12 +1,13 @@
 /** What "Survives" rests on without having observed it. */
 import type { ReachabilityRow, StatusReport, WeakPoint } from '@systole/api';
-import { sh } from '@systole/kernel';
+import { namesIn } from '@systole/api/resource-names';
+import { commandFor, type ResourceNames } from '@systole/cib';
 import { dataAssumption } from './local-data.ts';
 
-function standbyAssumption(row: ReachabilityRow): readonly WeakPoint[] {
+function standbyAssumption(row: ReachabilityRow, names: ResourceNames): readonly WeakPoint[] {
   if (row.state !== 'unverified') return [];
   const { service, node, reason } = row;
-  const move = sh`systole resource move ${service} ${node}`;
+  const move = commandFor(names, 'move', service, node);
   if (reason === 'no-socket') {
     const text = `${service} on ${node} opens a socket for the floating address when it arrives (not verified)`;
     return [{ text, fix: `make ${service} listen on all addresses, or test it with: ${move}` }];
@@ -20,7 +21,7 @@ function standbyAssumption(row: ReachabilityRow): readonly WeakPoint[] {
     },
     'failed-before': {
       text: 'they could not when it last ran there',
-      fix: `${firewall}, then run: ${sh`systole resource cleanup ${service}`}`,
+      fix: `${firewall}, then run: ${commandFor(names, 'cleanup', service)}`,
     },
   };
   const doubt = doubts[reason];
@@ -29,10 +30,18 @@ function standbyAssumption(row: ReachabilityRow): readonly WeakPoint[] {
 }
 
 export function assumptionOf(
-  { services = [], reachability = [] }: Pick<StatusReport, 'services' | 'reachability'>,
+  {
+    services = [],
+    reachability = [],
+    resources = [],
+  }: Partial<Pick<StatusReport, 'services' | 'reachability' | 'resources'>>,
   others: readonly WeakPoint[] = [],
 ): WeakPoint | undefined {
-  const all = [...others, ...reachability.flatMap(standbyAssumption), ...[dataAssumption(services) ?? []].flat()];
+  const all = [
+    ...others,
+    ...reachability.flatMap((row) => standbyAssumption(row, namesIn({ resources }))),
+    ...[dataAssumption(services) ?? []].flat(),
+  ];
   if (all.length === 0) return undefined;
   return {
     text: all.map(({ text }) => text).join(', and that '),

@@ -5,13 +5,15 @@ import {
   type Cib,
   clusterOption,
   type Colocation,
+  commandFor,
   INFINITY,
+  plainIds,
   temporaryConstraint,
   type Volume,
   volumeNodesOf,
   volumesOf,
 } from '@systole/cib';
-import { namesIn, ResourceNames } from '@systole/api/resource-names';
+import { namesIn, type ResourceNames } from '@systole/api/resource-names';
 import {
   type Obstacle,
   type StrandedCause,
@@ -85,7 +87,7 @@ export function placementProblems(
   const fallback = {
     cause: firstCause,
     absent: [],
-    fix: `let another node run ${names.serviceOf(resource)}; for details, run: ${sh`systole explain ${resource}`}`,
+    fix: `let another node run ${names.serviceOf(resource)}; for details, run: ${sh`systole explain ${namesIn(facts.report).serviceOf(resource)}`}`,
   };
   const groups = [...Map.groupBy(diagnosed.length === 0 ? [fallback] : diagnosed, ({ fix }) => fix).values()];
   const later = new Set(groups.slice(1).flatMap((group) => group.map(({ cause }) => cause.resource)));
@@ -113,7 +115,7 @@ export function placementProblems(
   });
 }
 
-export const drainProblems = (stranded: StrandedServices, names = new ResourceNames([])): readonly LossProblem[] => [
+export const drainProblems = (stranded: StrandedServices, names = plainIds): readonly LossProblem[] => [
   ...retryProblems(stranded, names),
   ...roleProblems(stranded),
 ];
@@ -123,7 +125,7 @@ function retryProblems({ retried }: StrandedServices, names: ResourceNames): rea
   if (retried === undefined) return [];
   const { resources, nodes } = retried;
   const text = `${listed(names.all(resources))} would depend on a retry on ${listed(nodes)}, after a recent failure there`;
-  const fix = `fix the failure on ${listed(nodes)}, then run: ${sh`systole resource cleanup ${names.serviceOf(resources[0] ?? '')}`}`;
+  const fix = `fix the failure on ${listed(nodes)}, then run: ${commandFor(names, 'cleanup', resources[0] ?? '')}`;
   return [{ kind: 'placement', text, fix, resources, isDrainOnly: true, needsRetry: true }];
 }
 
@@ -180,7 +182,7 @@ function fixFor(facts: LossFacts, lost: string, cause: StrandedCause, absent: re
   }
   const [fix] = obstacles.flatMap((obstacle) => obstacleFix(facts, resource, obstacle) ?? []);
   if (fix !== undefined || !isUnpromoted) return fix;
-  return `check that another instance of ${namesIn(facts.report).of(resource)} is in sync and may be promoted: ${sh`systole explain ${resource}`}`;
+  return `check that another instance of ${namesIn(facts.report).of(resource)} is in sync and may be promoted: ${sh`systole explain ${namesIn(facts.report).serviceOf(resource)}`}`;
 }
 
 const endMaintenanceOf = (node: string): string => `end the maintenance of ${node}: ${sh`systole node ready ${node}`}`;
@@ -221,7 +223,7 @@ function obstacleFix(
 ): string | undefined {
   const edit = `change or delete the constraint ${constraint}: ${sh`systole configure edit ${constraint}`}`;
   const cleanUp = (id: string): string =>
-    `fix the failure on ${node}, then run: ${sh`systole resource cleanup ${namesIn(report).serviceOf(id)}`}`;
+    `fix the failure on ${node}, then run: ${commandFor(namesIn(report), 'cleanup', id)}`;
   switch (type) {
     case 'failures':
     case 'selfHealing':
@@ -242,7 +244,7 @@ function obstacleFix(
       if (isOutsidePair(cib.configuration, resource, node, constraint)) return absentPeerFix(cib, report, resource);
       if (constraint.endsWith(notSetUp('', node))) return 'add the standby: systole postgresql setup';
       const left = temporaryConstraint(constraint);
-      return left === undefined ? edit : `remove the ban: ${sh`systole resource clear ${left.resource}`}`;
+      return left === undefined ? edit : `remove the ban: ${commandFor(namesIn(report), 'clear', left.resource)}`;
     }
     case 'colocation': {
       const found = cib.configuration.constraints.find(({ id }) => id === constraint);

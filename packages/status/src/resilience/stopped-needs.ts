@@ -1,7 +1,6 @@
 /** A service keeps running after one that it needs has been stopped on request, but it could not start again. */
 import type { WeakPoint } from '@systole/api';
-import { servicesOfConfiguration } from '@systole/cib';
-import { sh } from '@systole/kernel';
+import { commandFor, configuredNames, servicesOfConfiguration } from '@systole/cib';
 import type { LossFacts } from './loss-facts.ts';
 
 export function stoppedNeedOf({ cib, report }: LossFacts, resource: string): WeakPoint | undefined {
@@ -14,7 +13,10 @@ export function stoppedNeedOf({ cib, report }: LossFacts, resource: string): Wea
   );
   if (stopped === undefined) return undefined;
   const { name } = stopped;
-  return { text: `it needs ${name}, which is stopped`, fix: `start ${name}: ${sh`systole resource start ${name}`}` };
+  return {
+    text: `it needs ${name}, which is stopped`,
+    fix: `start ${name}: ${commandFor(configuredNames(cib.configuration), 'start', name)}`,
+  };
 }
 
 /** The services that an operation would take down for that reason. */

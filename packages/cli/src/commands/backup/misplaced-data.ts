@@ -53,7 +53,7 @@ export function misplacedError(misplaced: readonly Misplaced[]): SystoleError {
   const lines = misplaced.flatMap(({ service, home, holders }) => [
     `${service} is bound to ${home}, but its files were found only on ${listed(holders)}.`,
     `  To use those files: ${sh`systole service abandon-data ${service}`} ${holders.length === 1 ? holders.join() : 'NODE'}`,
-    `  Otherwise put its data on ${home}. In both cases, then run: ${sh`systole resource start ${service}`}`,
+    `  Otherwise put its data on ${home}. In both cases, then run: ${sh`systole service start ${service}`}`,
   ]);
   return new SystoleError(
     'failed',

@@ -27,7 +27,7 @@ export function refuseIfHeldBack(report: StatusReport, draft: Draft, { clone, pr
     [row?.standby, `${node} is in standby`, sh`systole node online ${node}`],
     [row?.maintenance, `${node} is in maintenance mode`, sh`systole node ready ${node}`],
     [report.modes?.includes('maintenance'), 'the cluster is in maintenance mode', 'systole maintenance off'],
-    [meta('target-role').toLowerCase() === 'stopped', `${clone} is stopped`, sh`systole resource start ${clone}`],
+    [meta('target-role').toLowerCase() === 'stopped', `${clone} is stopped`, sh`systole service start ${clone}`],
     [parseBoolean(meta('is-managed')) === false, `${clone} is unmanaged`, sh`systole resource manage ${clone}`],
     [
       parseBoolean(meta('maintenance')),

@@ -35,7 +35,7 @@ function howToMove(draft: Draft, resource: string, node: string): string {
   return [
     'To replace a lost machine under the same name, which causes no outage, see "systole help cluster replace".',
     `To use ${node} instead, create the pair again. This keeps the data, and restarts the database:`,
-    sh`  systole --wait resource stop ${clone}`,
+    sh`  systole --wait service stop ${clone}`,
     `  systole --wait configure delete ${shellWords([clone, resource, address?.id ?? []].flat())}`,
     `  systole postgresql setup ${shellWords([...optionsOf(server, clone, address), '--standby', node])}`,
   ].join('\n');
@@ -62,7 +62,7 @@ export function refuseOtherOptions(draft: Draft, pair: Pair, standby: string | u
   }
   if (standby !== undefined && (options.standby ?? standby) !== standby)
     throw refusal(
-      sh`${options.standby ?? ''} is the primary; for a switchover, run: systole resource move ${clone} ${standby}`,
+      sh`${options.standby ?? ''} is the primary; for a switchover, run: systole service move ${clone} ${standby}`,
     );
   const address = addressOf(draft, ip);
   for (const [name, value] of Object.entries({ cidr_netmask: prefix, nic: options.nic })) {

@@ -75,7 +75,7 @@ function decidePromotion({ report, draft, pair }: Situation): string {
       `${primary} may still be the primary, because it has not been fenced yet; see "systole status"`,
     );
   if (primary !== undefined) {
-    const advice = primary === self ? '' : `; for a switchover, run "systole resource move ${pair.clone} ${self}"`;
+    const advice = primary === self ? '' : `; for a switchover, run "systole service move ${pair.clone} ${self}"`;
     throw new SystoleError('refused', `${primary} is the primary${advice}`);
   }
   if (!report.quorate)

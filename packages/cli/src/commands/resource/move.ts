@@ -1,7 +1,7 @@
 /** `systole resource move`, `ban`, `clear` and `relocate`. */
 import type { StatusReport } from '@systole/api';
-import { namesIn, type ResourceNames } from '@systole/api/resource-names';
-import { type Cib, describeUnreachable, servicesOfConfiguration } from '@systole/cib';
+import { namesIn } from '@systole/api/resource-names';
+import { type Cib, commandFor, describeUnreachable, servicesOfConfiguration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { namesWithin } from '@systole/language/edits/find';
@@ -18,13 +18,15 @@ import { bannedFrom, placedElsewhere } from '@systole/diagnostics/outcome/wanted
 const readTarget = async (context: Context, args: readonly string[]): Promise<edits.Target> =>
   edits.readTarget(args, operationFacts(context, await context.client.status()));
 
-export async function move(context: Context, args: readonly string[]): Promise<void> {
+/** `level` is the first word of the command, for the history. */
+export async function move(context: Context, args: readonly string[], level = 'resource'): Promise<void> {
   const { configuration } = await context.client.cib();
   const moving = edits.withMovedResource(new Draft(configuration), args);
   const status = await context.client.status();
   const target = edits.readTarget(moving, operationFacts(context, status));
   const { id, node = '', isTemporary } = target;
-  if (edits.isThereAlready(target)) return context.remark(`${namesIn(status).of(id)} is already on ${node}`);
+  const names = namesIn(status);
+  if (edits.isThereAlready(target)) return context.remark(`${names.of(id)} is already on ${node}`);
   const moved = [id, ...namesWithin(new Draft(configuration), [id])];
   // A primary has to move with any other part of its service.
   const service = servicesOfConfiguration(configuration).find((one) => one.ids.includes(id));
@@ -41,12 +43,12 @@ export async function move(context: Context, args: readonly string[]): Promise<v
   const wanted = placedElsewhere(new Draft(configuration), target);
   const committed = await changeConfiguration(
     isTemporary ? withoutWaiting(context) : context,
-    `resource move ${args.join(' ')}`,
+    `${level} move ${args.join(' ')}`,
     (draft, cib) => {
       ids = edits.move(draft, target);
       if (context.options.isDryRun) planned = { ...cib, configuration: draft.finish() };
     },
-    [id],
+    level === 'service' ? (service?.tops ?? [id]) : [id],
     () => wanted,
   );
   if (planned !== undefined) {
@@ -60,17 +62,16 @@ export async function move(context: Context, args: readonly string[]): Promise<v
     await untilFinished(context, committed, wanted);
   } catch (error) {
     if (!(error instanceof SystoleError) || error.code !== 'failed') throw error;
-    throw new SystoleError('failed', `${error.message}; for details: systole explain ${id}`, {
+    throw new SystoleError('failed', `${error.message}; for details: systole explain ${names.serviceOf(id)}`, {
       details: error.details,
     });
   }
   const cib = await liveCib(context);
   const constraints = cib.configuration.constraints.filter((each) => !ids.includes(each.id));
   if (constraints.length === cib.configuration.constraints.length) return;
-  const { configuredNames } = await import('@systole/diagnostics/findings/part-names');
-  const effects = await effectsOf(cib, { ...cib.configuration, constraints }, configuredNames(cib.configuration));
+  const effects = await effectsOf(cib, { ...cib.configuration, constraints });
   context.remark(
-    `${ids.join(', ')} remains in effect, because without it the cluster would: ${effects.join('; ')}. Remove it with: systole resource clear ${id}`,
+    `${names.isOfService(id) ? 'The move' : ids.join(', ')} remains in effect, because without it the cluster would: ${effects.join('; ')}. Remove it with: ${commandFor(names, 'clear', id)}`,
   );
 }
 
@@ -99,13 +100,9 @@ function checkReachable(context: Context, { reachability = [] }: StatusReport, n
 }
 
 /** Describes how running resources would be interrupted. */
-async function effectsOf(
-  cib: Cib,
-  configuration: Cib['configuration'],
-  names?: ResourceNames,
-): Promise<readonly string[]> {
+async function effectsOf(cib: Cib, configuration: Cib['configuration']): Promise<readonly string[]> {
   const { disturbances, textsOf } = await import('@systole/diagnostics/decision/plan');
-  return textsOf(disturbances(cib, { ...cib, configuration }, present(), names));
+  return textsOf(disturbances(cib, { ...cib, configuration }, present()));
 }
 
 /** Moves all resources to their preferred nodes by suspending stickiness. */

@@ -19,7 +19,7 @@ export async function abandonData(context: Context, name: string, node: string):
     );
   const home = dataNodeOf(configuration, name);
   if (home === undefined)
-    throw refused(`${name} has no local data. To move it, run: ${sh`systole resource move ${name} ${node}`}`);
+    throw refused(`${name} has no local data. To move it, run: ${sh`systole service move ${name} ${node}`}`);
   if (home === node)
     return context.answer(
       { service: name, changed: false },

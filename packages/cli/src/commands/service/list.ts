@@ -1,4 +1,5 @@
 /** `systole service list`, and the summary of one service. */
+import process from 'node:process';
 import type { ServiceRow, StatusReport } from '@systole/api';
 import { describeAddresses, isRunning } from '@systole/api/service-rows';
 import type { ServiceParts } from '@systole/cib';
@@ -6,6 +7,7 @@ import { defined, printableValues, SystoleError } from '@systole/kernel';
 import { serviceRows } from '@systole/services/state/service-rows';
 import { describeInstances } from '../../render/services.ts';
 import { table } from '../../render/table.ts';
+import { defaultColumns } from '../../render/wrap.ts';
 import type { Context } from '../../shell/context.ts';
 
 /** The JSON output of the `service` commands. */
@@ -49,6 +51,13 @@ export function describeService({ service, isCloned, addresses, activeNode, node
     : `${where}, at ${addresses.join(', ')}.`;
 }
 
+/** `service show` has the reason. */
+function failoverWord({ failover }: ServiceRow): string {
+  if (failover === undefined) return '-';
+  if (failover.isFast === true) return 'fast';
+  return failover.waitsFor === undefined ? 'immediate' : failover.needsFencing === true ? 'fencing' : 'quorum';
+}
+
 export async function list(context: Context): Promise<void> {
   const report = await context.client.status();
   const { services: rows = [] } = report;
@@ -58,8 +67,8 @@ export async function list(context: Context): Promise<void> {
     row.state,
     describeAddresses(row) || '-',
     describeInstances(row) || 'not running',
-    row.failover === undefined ? '-' : `${row.failover.waitsFor ?? 'nothing'} (${row.failover.reason})`,
-    ...(hasData ? [row.data?.description ?? '-'] : []),
+    failoverWord(row),
+    ...(hasData ? [row.data?.storage ?? '-'] : []),
   ]);
   context.answer(
     rows.map((row) => ({
@@ -68,9 +77,10 @@ export async function list(context: Context): Promise<void> {
     })),
     rows.length === 0
       ? 'no services; add one with: systole service add'
-      : table([
-          ['Service', 'State', 'Address', 'Instances', 'Failover waits for', ...(hasData ? ['Data'] : [])],
-          ...lines,
-        ]),
+      : table(
+          [['Service', 'State', 'Address', 'Nodes', 'Failover', ...(hasData ? ['Data'] : [])], ...lines],
+          '',
+          context.terminal.isTerminal ? process.stdout.columns : defaultColumns,
+        ),
   );
 }

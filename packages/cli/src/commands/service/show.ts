@@ -52,7 +52,7 @@ export async function show(context: Context, name: string): Promise<void> {
   const service = serviceNamed(configuration, name);
   const settings = withoutSecretSettings(readSettings(configuration, service));
   const { programs, addresses, isForking = false, ...rest } = settings;
-  const { data, clients } = (await context.client.status()).services?.find((one) => one.name === name) ?? {};
+  const { data, clients, failover } = (await context.client.status()).services?.find((one) => one.name === name) ?? {};
   const { directories = [], copies = [], sizeMib, port, encrypt = false, strict = false } = service.volume ?? {};
   const ofVolume = [
     ...directories.map((path) => ['data', path]),
@@ -84,6 +84,9 @@ export async function show(context: Context, name: string): Promise<void> {
     ...storageRows(service, data),
     ...clientRows(clients),
     ...outcomeRows(lastOutcome),
+    ...(failover === undefined
+      ? []
+      : [['failover waits for', `${failover.waitsFor ?? 'nothing'} (${failover.reason})`]]),
     ['resources', service.ids.join(', ')],
   ];
   context.answer(facts, table(rows.map(([option = '', value = '']) => [`${option}:`, value])));

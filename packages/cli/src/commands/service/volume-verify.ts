@@ -138,7 +138,7 @@ export async function verify(context: Context, args: readonly string[]): Promise
   const [{ node: primary }, { node: standby }] = pairOf(name, copies, copies.find((one) => one.isPrimary)?.node ?? '');
   if (source !== undefined && !pairOf(name, copies, source)[0].isPrimary)
     throw refused(
-      `the copy on ${primary} is mounted, and cannot be overwritten. Run ${sh`systole --wait resource move ${name} ${source}`}, and repeat this command`,
+      `the copy on ${primary} is mounted, and cannot be overwritten. Run ${sh`systole --wait service move ${name} ${source}`}, and repeat this command`,
     );
   const facts = { service: name, primary, standby };
   const what = `the copies of ${name} on ${primary} and ${standby}`;

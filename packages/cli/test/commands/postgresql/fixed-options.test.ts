@@ -32,7 +32,7 @@ test.each<readonly [SetupOptions, string]>([
   [{ name: 'other' }, 'already belongs to shop'],
   [{ 'no-tls': true }, 'resource param shop-server set require_tls false'],
   [{ 'data-from': 'n3' }, '--data-from cannot change that'],
-  [{ standby: 'n1' }, 'resource move shop n2'],
+  [{ standby: 'n1' }, 'service move shop n2'],
   [{ standby: 'n3' }, 'configure delete shop shop-server shop-ip\n'],
   [{ standby: 'n3' }, 'postgresql setup --ip 10.0.0.9/24 --nic eth1 --name shop --strict --standby n3'],
 ])('%o is refused with "%s"', (options, text) => {

@@ -16,17 +16,17 @@ import {
   primitivesOf,
   topOf,
 } from '../../observe/cluster-state.ts';
-import { type Cause, isRefusal } from './cause.ts';
+import { type PlanCause, isRefusal } from './cause.ts';
 import { hostOf } from './configured-dependencies.ts';
 import type { Dependencies, Dependency } from './dependency.ts';
 import type { Intent } from './intents.ts';
 import type { Obstacle } from './obstacles.ts';
 import type { Situation } from './situation.ts';
-import { isActivation, opposite, type VerbTable, verbTable } from './verbs.ts';
+import { isActivation, opposite, verbTable, type VerbTable } from './verbs.ts';
 
 export interface Consequences {
-  readonly needed: VerbTable<Cause>;
-  readonly prevented: VerbTable<Cause>;
+  readonly needed: VerbTable<PlanCause>;
+  readonly prevented: VerbTable<PlanCause>;
 }
 
 interface Premises {
@@ -43,8 +43,8 @@ const successor: Readonly<Partial<Record<Action, Action>>> = { demote: 'stop', s
 
 class Derivation {
   readonly #premises: Premises;
-  readonly #needed = verbTable<Cause>();
-  readonly #prevented = verbTable<Cause>();
+  readonly #needed = verbTable<PlanCause>();
+  readonly #prevented = verbTable<PlanCause>();
   readonly #newlyNeeded: (readonly [PrimitiveInstance, Action])[] = [];
   readonly #newlyUnmet: (readonly [Instance, Action])[] = [];
   /** How many parts of a group, clone or bundle, and how many first operations of a dependency, are unmet. */
@@ -76,7 +76,7 @@ class Derivation {
     return { needed: this.#needed, prevented: this.#prevented };
   }
 
-  #need(instance: PrimitiveInstance, verb: Action, cause: Cause): void {
+  #need(instance: PrimitiveInstance, verb: Action, cause: PlanCause): void {
     const isKnown = this.#needed[verb].has(instance);
     const reachesSurvivor = isKnown && cause.type !== 'duplicate' && this.#stopsOnlyStrays(instance, verb);
     if ((isKnown && !reachesSurvivor) || !isApplicable(instance, verb)) return;
@@ -134,7 +134,7 @@ class Derivation {
   }
 
   /** One active instance is enough for a clone or bundle to be active. Everything else takes all parts. */
-  #countUnmetPart(part: Instance, verb: Action, cause: Cause | undefined): void {
+  #countUnmetPart(part: Instance, verb: Action, cause: PlanCause | undefined): void {
     const { parent } = part;
     // One instance that cannot stop must not pin the prerequisites of the whole clone.
     if (parent === undefined || (parent.kind === 'clone' && verb === 'stop')) return;
@@ -147,7 +147,7 @@ class Derivation {
     this.#newlyUnmet.push([parent, verb]);
   }
 
-  #breach({ first, firstVerb, then, thenVerb, strength, quorum, order }: Dependency, cause: Cause): void {
+  #breach({ first, firstVerb, then, thenVerb, strength, quorum, order }: Dependency, cause: PlanCause): void {
     if (strength === 'none') return;
     // A promotion is undone when its prerequisite goes away, but not if it has been working without it.
     const goesAway = first.some(({ role, activeNodes }) =>
@@ -188,7 +188,7 @@ class Derivation {
       const hosts = this.#performedOn[verb].get(other) ?? new Set();
       if (hosts.has(host)) continue;
       this.#performedOn[verb].set(other, hosts.add(host));
-      const cause: Cause = { type: 'follows', other, verb };
+      const cause: PlanCause = { type: 'follows', other, verb };
       for (const { then, thenVerb, strength } of dependents) {
         if (strength !== 'lifetime') continue;
         for (const dependent of then)

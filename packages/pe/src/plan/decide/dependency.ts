@@ -2,7 +2,7 @@
 import type { Action } from '@systole/cib';
 import { append } from '../../graph/lists.ts';
 import type { Instance } from '../../observe/cluster-state.ts';
-import type { Cause } from './cause.ts';
+import type { PlanCause } from './cause.ts';
 import { type VerbTable, verbTable } from './verbs.ts';
 
 /** What the second operation of a dependency needs from the first. Each level includes the previous ones. */
@@ -40,9 +40,9 @@ export interface Dependency {
   /** `first` has only the instances of a clone that are on the same node as `then`. */
   readonly isLocal?: boolean;
   /** Why the dependency cannot be satisfied, whatever else happens. */
-  readonly defect?: Cause;
+  readonly defect?: PlanCause;
   /** What to report if the first operation is impossible, where naming that operation would not help. */
-  readonly explanation?: Cause;
+  readonly explanation?: PlanCause;
 }
 
 type Side = readonly [Instance | readonly Instance[], Action];

@@ -3,7 +3,7 @@ import { type Action, copiedMachineAttribute } from '@systole/cib';
 import type { Copy, Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
 import { definitionChange, hasOtherAgent, historyOn } from '../../operations/changes.ts';
 import { hasFencedCopy, servingNode } from '../../observe/serving-copy.ts';
-import type { Cause } from './cause.ts';
+import type { PlanCause } from './cause.ts';
 import { type AccessOf, requiresFencing } from './node-access.ts';
 import { runningDigests } from './renames.ts';
 import type { Situation } from './situation.ts';
@@ -24,7 +24,7 @@ export interface Intent {
   readonly target: Node | undefined;
   readonly wantsPromotion: boolean;
   /** The operation that the instance needs for its own sake. For an active instance, a start implies a stop. */
-  readonly need: { readonly verb: Action; readonly cause: Cause } | undefined;
+  readonly need: { readonly verb: Action; readonly cause: PlanCause } | undefined;
   /** The node from which the instance migrates live, unless a dependency forces it to stop. */
   readonly migratesFrom: Node | undefined;
   /** With `multiple-active=stop_unexpected`, the copy that keeps running while the others stop. */
@@ -55,7 +55,7 @@ export function intentOf(survey: Survey, instance: PrimitiveInstance): Intent {
   return { ...unchanged, ...changeOfActive(survey, unchanged, target) };
 }
 
-export function whyUnplaced({ isRemoved, targetRole, isManaged }: PrimitiveInstance): Cause {
+export function whyUnplaced({ isRemoved, targetRole, isManaged }: PrimitiveInstance): PlanCause {
   if (isRemoved) return { type: 'removed' };
   if (targetRole === 'Stopped') return { type: 'disabled' };
   return { type: isManaged ? 'unplaced' : 'unmanaged' };
@@ -66,7 +66,7 @@ function changeOfActive(survey: Survey, intent: Intent, target: Node): Partial<I
   const { migration } = instance;
   const copies = migration === undefined ? relevantCopies(instance, target) : instance.copies;
   const defects = copies.map((copy) => defectOf(survey, instance, copy));
-  const restart = (cause: Cause): Partial<Intent> => ({ need: { verb: 'start', cause } });
+  const restart = (cause: PlanCause): Partial<Intent> => ({ need: { verb: 'start', cause } });
   if (copies.length > 1 && migration === undefined) {
     const healthy = copies.find(
       ({ node, failure }, index) => node === target && failure === undefined && typeof defects[index] !== 'object',
@@ -98,7 +98,7 @@ function relevantCopies(instance: PrimitiveInstance, target: Node): readonly Cop
 }
 
 /** Why a copy cannot keep running as it is: the cause of a restart, or a change that a reload can apply. */
-function defectOf(survey: Survey, instance: PrimitiveInstance, copy: Copy): Cause | 'reload' | undefined {
+function defectOf(survey: Survey, instance: PrimitiveInstance, copy: Copy): PlanCause | 'reload' | undefined {
   const { accessOf, unfencing, turns } = survey;
   const { node, failure, pending } = copy;
   if (failure !== undefined && failure.response !== 'demote') return { type: 'failure' };

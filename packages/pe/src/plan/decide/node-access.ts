@@ -1,4 +1,5 @@
 /** Decides for each node whether the transition can run operations there, and which nodes it must fence. */
+import type { Cause } from '../../observe/cause.ts';
 import type { Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
 import { isInService, wasFenced } from '../../observe/node-conditions.ts';
 import type { Situation } from './situation.ts';
@@ -9,7 +10,7 @@ export type Access =
   /** A remote or guest node that can run operations once its connection has started. */
   | { readonly type: 'connecting' }
   /** Fencing takes the place of the stops on the node. */
-  | { readonly type: 'fenced'; readonly reason: string }
+  | { readonly type: 'fenced'; readonly reason: Cause }
   | { readonly type: 'unreachable' };
 
 export type AccessOf = (node: Node) => Access;
@@ -57,10 +58,10 @@ function willConnect({ targetOf, placement }: Situation, { connection }: Node): 
   return host !== undefined && !placement.ticketFencing.has(host);
 }
 
-function whyFence(situation: Situation, node: Node, unknowns: Unknowns): string | undefined {
+function whyFence(situation: Situation, node: Node, unknowns: Unknowns): Cause | undefined {
   const ticketLoss = situation.placement.ticketFencing.get(node);
   if (ticketLoss !== undefined) return ticketLoss;
-  const unclean = node.uncleanReason ?? 'its state is unknown';
+  const unclean: Cause = node.uncleanReason ?? { type: 'unknownState' };
   if (node.kind === 'member') return node.isUnclean ? unclean : undefined;
   if (node.kind === 'guest' && isEmptyGuest(node)) return undefined;
   if (node.needsRecovery || (node.isUnclean && (node.isOnline || node.connection?.isFailed === true))) return unclean;
@@ -85,7 +86,7 @@ function whyFence(situation: Situation, node: Node, unknowns: Unknowns): string 
   const isUnaccounted =
     wasConnected && !wasFenced(status) && (unknowns.has(node) || (connection.isFailed && status?.inCluster === 'true'));
   const mayRunResources = node.running.length > 0 || isUnaccounted;
-  return mayRunResources ? 'it may be running resources, and its connection cannot be recovered' : undefined;
+  return mayRunResources ? { type: 'unrecoverableConnection' } : undefined;
 }
 
 export const requiresFencing = ({ requires }: PrimitiveInstance): boolean =>

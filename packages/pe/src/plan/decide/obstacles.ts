@@ -2,14 +2,14 @@
 import { type Action, mustRunOnce } from '@systole/cib';
 import { cloneOf, type Node, type PrimitiveInstance, primitivesOf } from '../../observe/cluster-state.ts';
 import { definitionChange } from '../../operations/changes.ts';
-import type { Cause } from './cause.ts';
+import type { PlanCause } from './cause.ts';
 import { type Intent, type Survey, whyUnplaced } from './intents.ts';
 import { awaitsFencingOf, isGuestLost } from './node-access.ts';
 
 export interface Obstacle {
   readonly instance: PrimitiveInstance;
   readonly verb: Action;
-  readonly cause: Cause;
+  readonly cause: PlanCause;
   /** The instance may not even remain in the role that the operation leads to. */
   readonly evicts: boolean;
 }
@@ -20,7 +20,7 @@ export function findObstacles(survey: Survey, intents: Iterable<Intent>): readon
     const { instance, wantsPromotion } = intent;
     // A removed member of a hot standby has no place, but keeps running until its turn.
     if (intent.target === undefined && survey.turns.waiting.has(instance)) continue;
-    const add = (verb: Action, cause: Cause | undefined, evicts: boolean): void => {
+    const add = (verb: Action, cause: PlanCause | undefined, evicts: boolean): void => {
       if (cause !== undefined) found.push({ instance, verb, cause, evicts });
     };
     add('start', whyNotActive(survey, intent), true);
@@ -38,7 +38,7 @@ export function findObstacles(survey: Survey, intents: Iterable<Intent>): readon
 const lacksQuorum = ({ state }: Survey, { requires }: PrimitiveInstance): boolean =>
   !state.hasQuorum && state.options.noQuorumPolicy !== 'ignore' && requires !== 'nothing';
 
-function whyNotActive(survey: Survey, { instance, target }: Intent): Cause | undefined {
+function whyNotActive(survey: Survey, { instance, target }: Intent): PlanCause | undefined {
   if (target === undefined) return whyUnplaced(instance);
   if (!survey.manages(instance)) return whyStuck(survey, instance) ?? whyLost(survey, instance, target);
   if (!lacksQuorum(survey, instance)) return undefined;
@@ -47,7 +47,7 @@ function whyNotActive(survey: Survey, { instance, target }: Intent): Cause | und
   return mayContinue && instance.copies.length > 0 ? undefined : { type: 'quorum' };
 }
 
-function whyNoStart(survey: Survey, { instance, target }: Intent): Cause | undefined {
+function whyNoStart(survey: Survey, { instance, target }: Intent): PlanCause | undefined {
   if (target === undefined) return undefined;
   const needsQuorum = (): boolean =>
     leavesConnectedNode(instance, target) || mayHaveLeft(survey, instance) || isRedefined(survey, instance);
@@ -65,13 +65,13 @@ const isRedefined = (survey: Survey, instance: PrimitiveInstance): boolean =>
   instance.activeNodes.some((node) => definitionChange(survey, instance, node) === 'restart');
 
 /** The instance needs a recovery that the cluster may not perform, so nothing can rely on it. */
-function whyStuck({ placement }: Survey, instance: PrimitiveInstance): Cause | undefined {
+function whyStuck({ placement }: Survey, instance: PrimitiveInstance): PlanCause | undefined {
   if (placement.frozen.has(instance)) return { type: 'frozen' };
   return instance.isFailed && instance.isBlocked ? { type: 'blocked' } : undefined;
 }
 
 /** Fencing ends the only copy of an unmanaged instance, and nothing starts another one. */
-const whyLost = ({ accessOf }: Survey, { activeNodes }: PrimitiveInstance, node: Node): Cause | undefined =>
+const whyLost = ({ accessOf }: Survey, { activeNodes }: PrimitiveInstance, node: Node): PlanCause | undefined =>
   activeNodes.length === 1 && node.kind === 'member' && accessOf(node).type === 'fenced'
     ? { type: 'unreachable', node }
     : undefined;
@@ -89,7 +89,7 @@ const mayHaveLeft = ({ state }: Survey, { histories }: PrimitiveInstance): boole
 const leavesConnectedNode = ({ activeNodes }: PrimitiveInstance, target: Node): boolean =>
   activeNodes.some((node) => node.kind !== 'member' && node !== target);
 
-function whyNoStop(survey: Survey, instance: PrimitiveInstance): Cause | undefined {
+function whyNoStop(survey: Survey, instance: PrimitiveInstance): PlanCause | undefined {
   const { accessOf, manages } = survey;
   if (instance.isBlocked) return { type: 'blocked' };
   if (!manages(instance)) return whyStuck(survey, instance);

@@ -2,7 +2,7 @@
 import type { Action } from '@systole/cib';
 import { invariant } from '@systole/kernel';
 import type { Instance, Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
-import type { Cause } from './cause.ts';
+import type { PlanCause } from './cause.ts';
 import { configuredDependencies } from './configured-dependencies.ts';
 import { type Consequences, deriveConsequences } from './consequences.ts';
 import { type Dependencies, indexDependencies } from './dependency.ts';
@@ -18,8 +18,8 @@ import { findUnknowns } from './unknowns.ts';
 
 /** An operation that is needed. It runs unless it has an obstacle. */
 export interface Verdict {
-  readonly cause: Cause;
-  readonly obstacle: Cause | undefined;
+  readonly cause: PlanCause;
+  readonly obstacle: PlanCause | undefined;
 }
 
 export interface Outcome extends Readonly<Record<Action, Verdict | undefined>> {
@@ -78,7 +78,7 @@ function revisedAccess({ accessOf, outcomeOf }: Decisions, node: Node): Access |
   if (!runs(outcomeOf(launcher).stop)) return type === 'fenced' ? { type: 'unreachable' } : undefined;
   // The stops in a disconnected guest would wait for a connection that comes only after the machine has stopped.
   const isStranded = type === 'connecting' && node.running.length > 0;
-  return isStranded ? { type: 'fenced', reason: 'it is not connected, and its machine must stop' } : undefined;
+  return isStranded ? { type: 'fenced', reason: { type: 'machineMustStop' } } : undefined;
 }
 
 function decideWith(situation: Situation, survey: Survey): Decisions {

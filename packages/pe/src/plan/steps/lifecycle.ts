@@ -1,7 +1,8 @@
 /** The steps that change an instance's role or location. */
+import { plainIds } from '@systole/cib';
+import { describeCause } from '../../observe/cause.ts';
 import type { Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
 
-import { describeCause } from '../decide/cause.ts';
 import { type Decisions, type Outcome, type Outcomes, runs, type Verdict } from '../decide/outcomes.ts';
 import type { ResourceStep, Task } from './step.ts';
 
@@ -39,11 +40,11 @@ function leavingSteps(decisions: Outcomes, outcome: Outcome): readonly ResourceS
   return steps;
 }
 
-function whyLeaving({ target, start }: Outcome, { cause }: Verdict, node: Node): string {
+export function whyLeaving({ target, start }: Outcome, { cause }: Verdict, node: Node, names = plainIds): string {
   const movesTo = runs(start) && target !== node ? target?.name : undefined;
   if (cause.type === 'failure' && movesTo !== undefined) return `it failed there and moves to ${movesTo}`;
-  if (cause.type !== 'placement') return describeCause(cause);
-  return movesTo === undefined ? describeCause(start?.obstacle ?? cause) : `it moves to ${movesTo}`;
+  if (cause.type !== 'placement') return describeCause(cause, names);
+  return movesTo === undefined ? describeCause(start?.obstacle ?? cause, names) : `it moves to ${movesTo}`;
 }
 
 function arrivingSteps({ accessOf, manages }: Outcomes, outcome: Outcome): readonly ResourceStep[] {

@@ -1,9 +1,9 @@
 /** Decides which instances of a clone are notified of which operations, and what the notifications contain. */
 import { type Action, metaAttribute } from '@systole/cib';
 import { by, byCodeUnit } from '@systole/kernel';
+import { participles } from '../../observe/cause.ts';
 import { type CloneInstance, type Node, type PrimitiveInstance, primitivesOf } from '../../observe/cluster-state.ts';
 import { advertisedNodes } from '../../placement/scope.ts';
-import { participles } from '../decide/cause.ts';
 import { type Decisions, runs } from '../decide/outcomes.ts';
 import { verbs } from '../decide/verbs.ts';
 import { expectedInstances } from './expected-instances.ts';

@@ -1,0 +1,55 @@
+/** `systole service start`, `stop`, `move`, `clear` and `cleanup`: the resource commands, for a whole service. */
+import type { ServiceParts } from '@systole/cib';
+import { started, stopped, subjectsOf } from '@systole/diagnostics/outcome/wanted-state';
+import { Draft } from '@systole/language/draft/draft';
+import { setRole } from '@systole/language/edits/resource-meta';
+import { clearService, serviceNamed, startService } from '@systole/language/edits/service';
+import { changeConfiguration } from '../../shell/change.ts';
+import type { Context } from '../../shell/context.ts';
+
+type Command = (context: Context, args: readonly string[]) => Promise<void>;
+
+/** @throws SystoleError if there is no such service. */
+const partsOf = async (context: Context, name: string): Promise<ServiceParts> =>
+  serviceNamed((await context.client.cib()).configuration, name);
+
+export const start: Command = async (context, [name = '']) => {
+  const { tops } = await partsOf(context, name);
+  const before = context.options.waitMs === undefined ? undefined : await context.client.status();
+  await changeConfiguration(
+    context,
+    `service start ${name}`,
+    (draft) => startService(draft, name),
+    tops,
+    (subjects) => started(subjects, before),
+  );
+};
+
+/** A replicated volume keeps running, so that its copies stay in sync. */
+export const stop: Command = async (context, [name = '']) => {
+  const { configuration } = await context.client.cib();
+  const { tops } = serviceNamed(configuration, name);
+  const wanted = stopped(subjectsOf(new Draft(configuration), [name]));
+  await changeConfiguration(
+    context,
+    `service stop ${name}`,
+    (draft) => setRole(draft, [name], 'Stopped'),
+    tops,
+    () => wanted,
+  );
+};
+
+export const move: Command = async (context, args) => {
+  await partsOf(context, args[0] ?? '');
+  await (await import('../resource/move.ts')).move(context, args, 'service');
+};
+
+export const clear: Command = async (context, args) => {
+  const [name = '', node] = args;
+  await changeConfiguration(context, `service clear ${args.join(' ')}`, (draft) => clearService(draft, name, node));
+};
+
+export const cleanUp: Command = async (context, args) => {
+  if (args[0] !== undefined) await partsOf(context, args[0]);
+  await (await import('../resource/resource.ts')).cleanUp(context, args);
+};
