@@ -226,14 +226,13 @@ describe('the services of the latest release', { ...skipped, timeout: 1_200_000 
 
     for (const service of services) {
       const { name, ip, program } = service;
-      const settings = { programs: [program], addresses: [ip], isStateless: name === 'web' };
-      expect
-        .soft(await json(cluster, 'n2', `service show ${name}`))
-        .toMatchObject({ ...settings, check: checkOf(service) });
+      const options = { ...('unit' in program ? { units: [program.unit] } : program), ip: [ip] };
+      const shown = () => json(cluster, 'n2', `service show ${name}`);
+      expect.soft(await shown()).toMatchObject({ definition: { ...options, check: checkOf(service) } });
       expect.soft(await sh(addCommand(service))).toContain('nothing to change');
       const check = `${checkOf(service)}index.html`;
       await sh(`systole service set ${name} --check ${check}`);
-      expect.soft(await json(cluster, 'n2', `service show ${name}`)).toMatchObject({ ...settings, check });
+      expect.soft(await shown()).toMatchObject({ definition: { ...options, check }, manualEdits: [] });
     }
     await expectUndisturbed('service set');
     expect.soft(await sh('systole status')).toMatch(/^Survives/mu);

@@ -21,7 +21,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   admission: ['kernel', 'cib', 'ra', 'pe', 'stonith', 'api', 'language'],
   diagnostics: ['kernel', 'cib', 'ra', 'pe', 'stonith', 'api', 'language', 'admission'], // shared by the shell and the console
   procedures: ['kernel', 'cib', 'pe', 'api', 'language', 'diagnostics'],
-  services: ['kernel', 'cib', 'pe', 'api', 'language', 'admission', 'diagnostics', 'procedures'],
+  services: ['kernel', 'cib', 'ra', 'pe', 'api', 'language', 'admission', 'diagnostics', 'procedures'],
   takeover: ['kernel', 'cib', 'ra', 'pe', 'api', 'language', 'admission', 'diagnostics'],
   node: [...core, 'api', 'dlm', 'alerts', 'remote', 'admission', 'diagnostics', 'procedures'],
   status: [

@@ -69,7 +69,7 @@ export * from './secrets/kept.ts';
 export { hidden, type Mask, reveal, type Secret } from './secret-values/secret.ts';
 export { maskCib, maskRecipient, maskSecrets, secretsIn } from './secrets/structure.ts';
 export { isSecretName, maskValue, maskVariable } from './secret-values/values.ts';
-export { quotedWord } from './secret-values/words.ts';
+export { quotedWord, shellWords, writtenWords } from './secret-values/words.ts';
 export type { AttributeSet, DateExpression, Expression, Pair, Role, Rule } from './model/attributes.ts';
 export { dateUnits, valueLengthMax } from './model/attributes.ts';
 export { parseBoolean } from './model/boolean.ts';

@@ -1022,7 +1022,7 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'services: --needs waits for the volume of the other service',
-    file: 'services/src/definition/edit-needs.ts',
+    file: 'services/src/definition/needs.ts',
     find: 'const [address] = needed.addressTops;',
     replace: 'const [address] = needed.tops.slice(1);',
     ...inMixedSeeds(5),

@@ -8,6 +8,7 @@ import { LocalStandbyChecks } from '../../../packages/daemon/src/host/readiness/
 import { configured } from '../../../packages/diagnostics/test/support.ts';
 import { launchByFork } from '../../../packages/linux/src/processes/launch.ts';
 import { probedServices } from '../../../packages/node/src/probes/probed-services.ts';
+import { loaded } from '../../../packages/services/test/definition/support.ts';
 import { readCib } from '../../../packages/status/src/status-report.ts';
 import {
   factsOf,
@@ -131,6 +132,16 @@ export const resourceMetaEffects: Effects = {
     ownerOfAddress('systole-service=shop systole-role=main', `systole-role=address ${setting}`),
   ),
   'systole-role': effect('main', 'shop', 'ip', (setting) => ownerOfAddress(`systole-service=shop ${setting}`, '')),
+  'systole-definition': effect(
+    'units=a.service',
+    ['b.service'],
+    ['a.service'],
+    (setting) => loaded(configured(`primitive web systemd:b ${meta(setting)}`), 'web').stored.units,
+  ),
+  'systole-defaults': effect('start=5min', '5min', undefined, (setting) => {
+    const text = `primitive web systemd:b ${meta(setting)} systole-definition=units=b.service op start timeout=5min`;
+    return loaded(configured(text), 'web').current['start-timeout'];
+  }),
   'prevent-external-start': effect('false', [], ['boot'], async (setting) => {
     const services = unitServices(cluster(`primitive shop systemd:shop ${meta(setting)}`).cib, 'n1', present);
     const units = await inspectUnits(['shop.service'], () =>

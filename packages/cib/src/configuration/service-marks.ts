@@ -6,6 +6,9 @@ import { metaAttribute, unconditionalValues } from '../options/read.ts';
 /** The prefix leaves names such as `service` to the operator. */
 export const serviceMetaName = 'systole-service';
 export const serviceRoleMetaName = 'systole-role';
+/** On the main resource: the options of the service. On a program: the defaults that were found on the nodes. */
+export const serviceDefinitionMetaName = 'systole-definition';
+export const serviceDefaultsMetaName = 'systole-defaults';
 
 /** `main` is the resource that has the service's name, and contains its programs. */
 export type ServiceRole = 'main' | 'address' | 'volume';

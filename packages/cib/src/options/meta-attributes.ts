@@ -147,6 +147,14 @@ export const resourceMeta = {
     type: choice(['main', 'address', 'volume']),
     help: "The resource's role in the service that systole-service names",
   },
+  'systole-definition': {
+    type: text,
+    help: 'The options of the service, as the service commands have stored them. Editing it does not change the service',
+  },
+  'systole-defaults': {
+    type: text,
+    help: "The timeouts and the files that the service commands have found for a service's program. Editing it does not change the service",
+  },
   requires: {
     type: requires,
     defaultHelp: 'fencing if it is enabled, otherwise quorum',

@@ -14,6 +14,9 @@ const unquoted = (text: string): string =>
 /** The words as they are written, with their quotes. */
 export const writtenWords = (text: string): readonly string[] => text.match(word) ?? [];
 
+/** The words without their quotes. */
+export const shellWords = (text: string): readonly string[] => writtenWords(text).map(unquoted);
+
 /** Quotes a word for display, if it would not be read as one word otherwise. Of `NAME=VALUE`, only the value is quoted. */
 export function quotedWord(text: string): string {
   if (text !== '' && !/[\s'"\\]/.test(text)) return text;
@@ -27,7 +30,7 @@ export function mapWords(
   change: (words: readonly string[]) => readonly string[],
   spell: (changed: string, written: string) => string = quotedWord,
 ): string {
-  const before = writtenWords(text).map(unquoted);
+  const before = shellWords(text);
   const after = change(before);
   let index = -1;
   return text.replace(word, (written) => {

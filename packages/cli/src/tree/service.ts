@@ -46,7 +46,8 @@ export const service: Level = {
       word: 'show',
       summary: 'show the settings of a service',
       safety: 'read-only',
-      details: 'The settings are read from its resources, so they include manual edits. Secrets are masked.',
+      details:
+        'Prints the options that the service has, its defaults, and any manual edits of its resources. Secrets are masked.',
       arguments: [one('NAME', 'resource')],
       run: async (context, [name = '']) => (await import('../commands/service/show.ts')).show(context, name),
     },

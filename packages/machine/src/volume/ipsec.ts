@@ -4,7 +4,7 @@ import { isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EspTest, StorageSurvey } from '@systole/api';
-import { isSameIp } from '@systole/services/definition/request';
+import { isSameIp } from '@systole/services/definition/programs';
 import { attempt, run } from './programs.ts';
 
 /** The kernel removes what an interrupted test has left. */

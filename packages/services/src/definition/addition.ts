@@ -1,6 +1,6 @@
-/** Plans `service add`: the resources of the new service, and the input of its procedure. */
+/** Plans `service add`: whether the service exists already, and the input of its procedure. */
 import type { StatusReport } from '@systole/api';
-import { type Cib, type Configuration, diff, maskSecrets, secretsIn, servicesOfConfiguration } from '@systole/cib';
+import { type Cib, type Configuration, diff, maskSecrets, servicesOfConfiguration } from '@systole/cib';
 import { indented, sh } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { moveResource } from '@systole/language/edits/placement';
@@ -8,104 +8,66 @@ import { fromConfiguration } from '@systole/language/model/items';
 import { printItems } from '@systole/language/print/print';
 import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '../parts.ts';
-import { fitted } from '../recipes/fitted.ts';
 import { endpointsOf } from '../steps/reachability.ts';
 import type { OutsideCopies } from '../steps/copies-outside.ts';
 import type { ServiceAddition } from '../steps/steps.ts';
+import { readOptions } from './adoption.ts';
+import { withChangedService } from './apply.ts';
 import { startupOf } from './change-plan.ts';
+import { describeDifference, differences, isSameOption } from './differences.ts';
 import { edited } from './draft-edits.ts';
-import { withSettings } from './edit.ts';
-import { withMarks } from './marks.ts';
+import { declarationKeys, declaredStorage } from './effects.ts';
+import { refuseIneffectiveOptions } from './ineffective-options.ts';
+import { type OptionKey, optionKeys, serviceOptions, withOptions } from './options.ts';
 import type { SurveyedProgram } from './preflight.ts';
-import { definitionOf } from './recipe.ts';
+import { programsOf } from './programs.ts';
 import type { ServiceRequest } from './request.ts';
-import {
-  declaredStorage,
-  describeDifference,
-  differences,
-  noSettings,
-  readSettings,
-  type Setting,
-  singleOptions,
-  variableName,
-} from './settings.ts';
+import { definitionOf } from './stored.ts';
 
-const timeouts = ['startTimeoutMs', 'stopTimeoutMs'] as const;
-
-/** The nodes decide their defaults, or the operator adds them later, so a repeated command compares them only if it names them. */
-const derived: readonly string[] = [
-  'checkTimeout',
-  ...timeouts,
-  'standbyCheck',
-  'standbyFiles',
-  'needs',
-  'hasNoData',
-  'hasLocalData',
-  'hasSharedData',
-  'dataNode',
-  'fastFailoverMs',
-];
-
-/** The recipe defines the last program and the first address. The rest is added as `service set` would add it. */
-export function withNewService(
-  before: Configuration,
-  request: ServiceRequest,
-  programs: readonly SurveyedProgram[],
-): { readonly configuration: Configuration; readonly text: string } {
-  const { name, settings } = request;
-  const [last] = programs.slice(-1);
-  const text = last === undefined ? '' : definitionOf(name, settings, last, settings.addresses[0]);
-  const known = new Draft(before);
-  const taken = [...text.matchAll(/^\w+ (\S+)/gm)].find(([, id = '']) => known.find(id) !== undefined)?.[1];
-  if (taken !== undefined)
-    throw refused(
-      `${taken} already exists with other settings. Choose another name, or edit it (${sh`systole configure edit ${taken}`})`,
-    );
-  const base = fitted(before, name, text);
-  const hasOnePart = programs.length === 1 && settings.addresses.length <= 1;
-  const fitsRecipe = settings.needs.length === 0 && (settings.fastFailoverMs ?? settings.checkTimeout) === undefined;
-  const isRecipe = hasOnePart && fitsRecipe && declaredStorage(settings) === undefined;
-  // Each program gets its own defaults, and not those of the last one.
-  const named = new Set<Setting>([...request.named, ...timeouts]);
-  const configuration = withMarks(isRecipe ? base : withSettings(base, { ...request, named }, programs), name);
-  const items = fromConfiguration(configuration);
+/** The statements that `after` adds, one on each line and without secrets. */
+export function addedText(before: Configuration, after: Configuration): string {
+  const [known, items] = [new Draft(before), fromConfiguration(after)];
   const added = items.filter(
     ({ id, kind }) => ['primitive', 'group', 'clone', 'constraint'].includes(kind) && !known.find(id),
   );
-  if (isRecipe && secretsIn(added).length === 0) return { configuration, text };
-  return {
-    configuration,
-    text: printItems(maskSecrets(added), items)
-      .replaceAll(/ *\\\n\s*/g, ' ')
-      .trimEnd(),
-  };
+  return printItems(maskSecrets(added), items)
+    .replaceAll(/ *\\\n\s*/g, ' ')
+    .trimEnd();
 }
 
-/** Whether the service exists with these settings. @throws SystoleError if it has others. */
+/**
+ * Whether the service exists with these options. It may have gained others since, unless they change what runs. The caller compares
+ * the volume.
+ *
+ * @throws SystoleError `refused` if it has other options.
+ */
 export function isDefinedAs(
   configuration: Configuration,
-  request: ServiceRequest,
+  { name, definition, storage }: ServiceRequest,
   programs: readonly SurveyedProgram[],
 ): boolean {
-  const { name, settings } = request;
-  const service = servicesOfConfiguration(configuration).find((one) => one.name === name);
-  if (service === undefined) return false;
-  const current = readSettings(configuration, service);
+  if (!servicesOfConfiguration(configuration).some((one) => one.name === name)) return false;
+  const current = definitionOf(configuration, name);
   const exists = `${name} already exists with other settings`;
   const remove = `Choose another name, or remove it first (${sh`systole service remove ${name}`})`;
-  if (current.isStateless !== settings.isStateless || current.programs.length === 0)
+  if (current.stateless !== definition.stateless || programsOf(current).length === 0)
     throw refused(`${exists} (see: ${sh`systole service show ${name}`}). ${remove}`);
-  const all = Object.keys({ ...noSettings, ...singleOptions }) as Setting[];
-  const named = new Set(all.filter((one) => request.named.has(one) || !derived.includes(one)));
-  for (const key of timeouts) if (settings[key] === current[key]) named.delete(key);
-  const after = withSettings(configuration, { ...request, named }, programs);
-  const wanted = readSettings(after, serviceNamed(after, name));
-  const found = differences(current, wanted);
+  const live = readOptions(configuration, serviceNamed(configuration, name));
+  const isCompared = (key: OptionKey): boolean => {
+    const { isRecord, restarts } = serviceOptions[key];
+    if (isSameOption(live, definition, key)) return false;
+    if (isRecord) return storage === undefined && definition[key] !== undefined;
+    return definition[key] !== undefined || restarts === true;
+  };
+  const named = new Set([...optionKeys.filter(isCompared), ...(declaredStorage(definition) ? declarationKeys : [])]);
+  const request = { name, definition: withOptions(current, definition, named), named };
+  const after = withChangedService(configuration, request, programs);
+  refuseIneffectiveOptions(request, after);
+  const found = differences(current, definitionOf(after, name));
   if (found.length === 0) return true;
-  const kept = new Set(wanted.environment.map(variableName));
   const unset = [
     ...found.flatMap(({ option, after: values }) => (values.length === 0 && option !== 'env' ? option : [])),
-    ...current.environment.map(variableName).flatMap((variable) => (kept.has(variable) ? [] : `env=${variable}`)),
+    ...Object.keys(current.env ?? {}).flatMap((one) => (definition.env?.[one] === undefined ? `env=${one}` : [])),
   ].map((option) => ` --unset ${option}`);
   throw refused(
     `${exists}:${indented(found.map(describeDifference))}\n` +

@@ -3,9 +3,9 @@ import { isIP } from 'node:net';
 import type { ResourceRow } from '@systole/api';
 import { allPrimitives, type Configuration, resourceIdOf, servicesOfConfiguration } from '@systole/cib';
 import { byText } from '../by-text.ts';
+import { parameterOf } from './layout.ts';
 import { addressProblems, type SurveyedNode } from './preflight.ts';
-import { isSameIp } from './request.ts';
-import { parameterOf } from './settings.ts';
+import { isSameIp } from './programs.ts';
 
 export interface AddressChange {
   readonly id: string;

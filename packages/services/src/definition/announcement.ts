@@ -1,11 +1,13 @@
 /** Says in plain words what `service add` will do. */
 import type { Program } from '@systole/diagnostics/findings/programs';
 import type { OutsideCopies } from '../steps/copies-outside.ts';
-import { type Settings, withoutSecretSettings } from './settings.ts';
+import { withoutSecrets } from './differences.ts';
+import type { Definition } from './options.ts';
+import { ipsOf, programsOf } from './programs.ts';
 import { describeOutside } from './unit-installation.ts';
 
 export interface Announcement {
-  readonly settings: Settings;
+  readonly definition: Definition;
   /** The nodes that can run the service. */
   readonly nodes: readonly string[];
   readonly outside: readonly OutsideCopies[];
@@ -15,14 +17,12 @@ export interface Announcement {
 const describeProgram = ({ kind, value }: Program): string =>
   ({ unit: value, command: `the command "${value}"`, compose: `the Compose project in ${value}` })[kind];
 
-function describePlacement(
-  { programs, addresses, isStateless, dataNode }: Settings,
-  nodes: readonly string[],
-): readonly string[] {
-  const what = programs.map(describeProgram).join(', then ');
-  const ips = addresses.map(({ ip }) => ip).join(' and ');
+function describePlacement(definition: Definition, nodes: readonly string[]): readonly string[] {
+  const what = programsOf(definition).map(describeProgram).join(', then ');
+  const ips = ipsOf(definition).join(' and ');
+  const dataNode = definition['local-data'] && definition['data-from'];
   const [first, second] = nodes;
-  if (isStateless)
+  if (definition.stateless)
     return [
       `run ${what} on ${second === undefined ? 'every node' : nodes.join(', ')}`,
       ...(ips === '' ? [] : [`put ${ips} on one node where it works, and move it if that node or its instance fails`]),
@@ -37,16 +37,16 @@ function describePlacement(
 }
 
 /** Each step continues the sentence "The command will". */
-export function describeSteps({ settings, nodes, outside, volumeSteps = [] }: Announcement): readonly string[] {
-  const shown = withoutSecretSettings(settings);
+export function describeSteps({ definition, nodes, outside, volumeSteps = [] }: Announcement): readonly string[] {
+  const shown = withoutSecrets(definition);
   const { disable, stop } = describeOutside(outside);
   return [
     ...disable,
     ...stop,
     ...volumeSteps,
-    ...(shown.needs.length === 0 ? [] : [`start the service only after ${shown.needs.join(' and ')}`]),
+    ...(shown.needs === undefined ? [] : [`start the service only after ${shown.needs.join(' and ')}`]),
     ...describePlacement(shown, nodes),
-    ...(shown.fastFailoverMs === undefined ? [] : ['let it fail over without waiting for fencing']),
+    ...(shown['fast-failover'] === undefined ? [] : ['let it fail over without waiting for fencing']),
     ...(shown.check === undefined ? [] : [`check its health with ${shown.check}`]),
   ];
 }

@@ -7,7 +7,6 @@ import {
   isEqual,
   type Json,
   withPurpose,
-  emptyCib,
   resourceIdOf,
   unconditionalValues,
 } from '@systole/cib';
@@ -24,14 +23,16 @@ import { endpointsOf } from '../steps/reachability.ts';
 import type { Startup } from '../steps/health.ts';
 import { restartOrder } from '../steps/restart-order.ts';
 import type { ServiceChange } from '../steps/steps.ts';
+import { withChangedService } from './apply.ts';
+import { type Difference, differences } from './differences.ts';
 import { assign, changeMembers, edited, freeId, putPrimitive } from './draft-edits.ts';
-import { withSettings } from './edit.ts';
-import { withAddresses } from './edit-addresses.ts';
 import { refuseIneffectiveOptions } from './ineffective-options.ts';
-import { withMarks } from './marks.ts';
+import { layoutOf } from './layout.ts';
+import { withOptions } from './options.ts';
 import type { SurveyedProgram } from './preflight.ts';
-import { isSameIp, type ServiceRequest } from './request.ts';
-import { isSameProgram, layoutOf, readSettings, targetOf, unitsOf } from './settings.ts';
+import { isSameIp, isSameProgram, programsOf, targetOf } from './programs.ts';
+import type { ServiceRequest } from './request.ts';
+import { definitionOf, loadService } from './stored.ts';
 import { describeOutside, nodesWithData, outsideCopies } from './unit-installation.ts';
 
 /** For probes and the address, in addition to the service's own timeouts. */
@@ -63,36 +64,41 @@ function runtimeOf(configuration: Configuration, name: string): Json {
 }
 
 interface Stages {
-  /** Has the new settings, and also what is removed only when they work. */
+  /** Has the new options, and also what is removed only when they work. */
   readonly interim: Configuration;
   readonly final: Configuration;
 }
 
-/** A change also marks a service that is not marked yet. That is never a change by itself, so a repeated command does nothing. */
+/** Both stages are `before` itself if nothing changes. */
 export function stagesOf(before: Configuration, request: ServiceRequest, programs: readonly SurveyedProgram[]): Stages {
   const stages = editedStages(before, request, programs);
   refuseIneffectiveOptions(request, stages.final);
-  if (diff({ ...emptyCib, configuration: before }, { ...emptyCib, configuration: stages.final }).edits.length === 0)
-    return stages;
-  const interim = withMarks(stages.interim, request.name);
-  return { interim, final: stages.final === stages.interim ? interim : withMarks(stages.final, request.name) };
+  return stages;
+}
+
+/** How the options of a service differ. If the resources had the new values already, only the stored definitions do. */
+export function changesOf(before: Configuration, after: Configuration, name: string): readonly Difference[] {
+  const [old, now] = [loadService(before, serviceNamed(before, name)), loadService(after, serviceNamed(after, name))];
+  const changes = differences(old.current, now.current);
+  return changes.length > 0 ? changes : differences(old.stored, now.stored);
 }
 
 function editedStages(before: Configuration, request: ServiceRequest, programs: readonly SurveyedProgram[]): Stages {
-  const { name, settings } = request;
+  const { name, definition } = request;
   const service = serviceNamed(before, name);
-  if (service.isCloned) {
-    const old = readSettings(before, service).addresses.filter(
-      ({ ip }) => !settings.addresses.some((one) => isSameIp(one.ip, ip)),
-    );
-    const both = { ...settings, addresses: [...old, ...settings.addresses] };
-    const interim = withSettings(before, { ...request, settings: both }, programs);
-    return { interim, final: old.length === 0 ? interim : withAddresses(interim, name, settings) };
+  const { ip = [] } = definition;
+  const old = definitionOf(before, name).ip?.filter((one) => !ip.some((kept) => isSameIp(kept, one))) ?? [];
+  if (service.isCloned && old.length > 0) {
+    const both = { ...definition, ip: [...old, ...ip] };
+    const interim = withChangedService(before, { ...request, definition: both }, programs);
+    const named = new Set(['ip', 'nic'] as const);
+    const rest = { name, definition: withOptions(definitionOf(interim, name), definition, named), named };
+    return { interim, final: withChangedService(interim, rest, programs) };
   }
-  const final = withSettings(before, request, programs);
+  const final = withChangedService(before, request, programs);
   const { ids } = serviceNamed(final, name);
   const retired = layoutOf(before, service).own.filter(({ id }) => !ids.includes(id));
-  if (retired.length === 0) return { interim: final, final };
+  if (retired.length === 0 || service.isCloned) return { interim: final, final };
   // A server that is no longer configured would be stopped without its own timeout.
   const interim = edited(final, (draft) => {
     for (const primitive of retired) {
@@ -108,7 +114,7 @@ function editedStages(before: Configuration, request: ServiceRequest, programs: 
 export function planChange(
   cib: Cib,
   present: Present,
-  { name, settings }: ServiceRequest,
+  { name, definition }: ServiceRequest,
   programs: readonly SurveyedProgram[],
   { interim, final }: Stages,
   isForced = false,
@@ -121,18 +127,19 @@ export function planChange(
     throw new SystoleError('refused', `${name} is unmanaged, blocked or in maintenance; see systole status`);
   const between = (from: Configuration, to: Configuration) =>
     diff({ ...cib, configuration: from }, { ...cib, configuration: to });
-  const current = readSettings(before, service).programs;
+  const previous = definitionOf(before, name);
+  const current = programsOf(previous);
   const outside = programs
     .filter(({ program }) => !current.some((one) => isSameProgram(one, program)))
-    .flatMap(({ program, nodes }) => outsideCopies(targetOf(name, settings, program), nodes));
-  const units = unitsOf(settings);
+    .flatMap(({ program, nodes }) => outsideCopies(targetOf(name, definition, program), nodes));
+  const { units = [] } = definition;
   const guard = service.volume && {
     name: service.volume.name,
     directories: service.volume.directories,
     units,
     nodes: service.volume.copies.map(({ node }) => node).filter((node) => state.nodeByName.get(node)?.isOnline),
   };
-  const hasSameUnits = isEqual(units, unitsOf(readSettings(before, service)));
+  const hasSameUnits = isEqual(units, previous.units ?? []);
   const common = { name, outside, change: between(before, interim), ...(guard && !hasSameUnits && { guard }) };
   const finish = interim === final ? {} : { finish: between(interim, final) };
   const nodes = restartOrder(state, service);

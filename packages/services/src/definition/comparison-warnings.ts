@@ -1,8 +1,8 @@
 /** Warns about configuration files that differ between the nodes. */
 import { printable, sh } from '@systole/kernel';
 import { comparedFiles } from './compared-files.ts';
+import { knownChecks } from './defaults.ts';
 import type { SurveyedProgram } from './preflight.ts';
-import { knownChecks } from './recipe.ts';
 
 /** Names the configuration files that differ now, and says whether they will be compared. */
 export function comparisonWarnings(name: string, { program, nodes }: SurveyedProgram): readonly string[] {

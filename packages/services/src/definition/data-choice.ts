@@ -12,8 +12,8 @@ type Cluster = Pick<StatusReport, 'node'> & {
 
 const onNode = (request: ServiceRequest, dataNode: string): ServiceRequest => ({
   ...request,
-  settings: { ...request.settings, dataNode },
-  named: new Set([...request.named, 'dataNode']),
+  definition: { ...request.definition, 'data-from': dataNode },
+  named: new Set([...request.named, 'data-from']),
 });
 
 /** @throws SystoleError `refused` */
@@ -28,8 +28,8 @@ export function withFirstDataNode(
   programs: readonly SurveyedProgram[],
   cluster: Cluster,
 ): ServiceRequest {
-  const { name, settings } = request;
-  if (settings.hasLocalData !== true) return request;
+  const { name, definition } = request;
+  if (definition['local-data'] !== true) return request;
   const where = (holds: (found: SurveyedNode['installation']) => boolean): readonly string[] => [
     ...new Set(programs.flatMap(({ nodes }) => nodes.flatMap((one) => (holds(one.installation) ? one.node : [])))),
   ];
@@ -38,12 +38,12 @@ export function withFirstDataNode(
   const active = holders.filter((node) => running.includes(node));
   // A running copy may have data that the search has missed.
   const likely = active.length > 0 ? active : [...new Set([...holders, ...running])];
-  if (settings.dataNode === undefined && holders.length > 0 && likely.length > 1)
+  if (definition['data-from'] === undefined && holders.length > 0 && likely.length > 1)
     throw refused(`${name} may have data on ${listed(likely)}. Specify the node whose data it keeps: --data-from NODE`);
   const candidates = (likely.length > 0 ? likely : where(() => true)).toSorted(
     (a, b) => Number(isStandby(a)) - Number(isStandby(b)) || Number(b === cluster.node) - Number(a === cluster.node),
   );
-  const node = settings.dataNode ?? candidates[0] ?? cluster.node;
+  const node = definition['data-from'] ?? candidates[0] ?? cluster.node;
   needNode(node, cluster);
   if (isStandby(node))
     throw refused(`${name} would run only on ${node}, which is in standby. Run: ${sh`systole node online ${node}`}`);
@@ -56,9 +56,9 @@ export function withFirstDataNode(
  * @throws SystoleError `refused` if the request names another node, or if the node is unknown.
  */
 export function withKeptDataNode(request: ServiceRequest, home: string | undefined, cluster: Cluster): ServiceRequest {
-  const { name, settings, named } = request;
-  if (settings.hasLocalData !== true || !named.has('hasLocalData')) return request;
-  const node = settings.dataNode ?? home;
+  const { name, definition, named } = request;
+  if (definition['local-data'] !== true || !(named.has('local-data') || named.has('data-from'))) return request;
+  const node = definition['data-from'] ?? home;
   if (node === undefined) throw refused(`${name} is not running. Specify the node that has its data: --data-from NODE`);
   needNode(node, cluster);
   needSameDataNode(name, home, node);

@@ -1,15 +1,15 @@
 /** Decides from the surveys which mounts hold a service's data. Without them, it would start on an empty mount point. */
 import { printable } from '@systole/kernel';
+import type { Definition } from './options.ts';
 import type { SurveyedNode, SurveyedProgram } from './preflight.ts';
 import type { ServiceRequest } from './request.ts';
-import type { Settings } from './settings.ts';
 
 /** Docker and Podman mount such a volume themselves, when a container starts. */
 const isEngineVolume = (point: string): boolean => /\/volumes\/[^/]+\/_data$/u.test(point);
 
 /** The value of `data-mounts` for one program. */
 export function dataMountsOf(
-  { hasLocalData, hasSharedData, dataNode }: Settings,
+  { 'local-data': hasLocalData, 'shared-data': hasSharedData, 'data-from': dataNode }: Definition,
   nodes: readonly SurveyedNode[],
 ): string | undefined {
   const found = nodes
@@ -23,10 +23,10 @@ export function dataMountsOf(
 
 /** Contradicts `--shared-data` for each node that has all the data that was found on its system disk. */
 export function unsharedData(
-  { name, settings, named }: ServiceRequest,
+  { name, definition, named }: ServiceRequest,
   programs: readonly SurveyedProgram[],
 ): readonly string[] {
-  if (settings.hasSharedData !== true || !named.has('hasSharedData')) return [];
+  if (definition['shared-data'] !== true || !named.has('shared-data')) return [];
   const byNode = Map.groupBy(
     programs.flatMap(({ nodes }) => nodes),
     ({ node }) => node,

@@ -14,7 +14,7 @@ import {
 import { localDataIn } from '@systole/diagnostics/findings/local-data';
 import type { Draft } from '@systole/language/draft/draft';
 import { assign, edited } from './draft-edits.ts';
-import { metaOf } from './settings.ts';
+import { metaOf } from './layout.ts';
 import { type DataMount, type ObservedData, storageOf } from '../state/service-data.ts';
 
 export interface NodeKnowledge {

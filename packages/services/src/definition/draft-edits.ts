@@ -1,10 +1,9 @@
-/** Small edits of a service's resources, which `edit.ts` and `edit-addresses.ts` share. */
-import { type Configuration, emptyConfiguration, type Primitive } from '@systole/cib';
-import { invariant, sh, SystoleError } from '@systole/kernel';
+/** Small edits of a service's resources. */
+import { type Configuration, type Constraint, emptyConfiguration, type Primitive, type Resource } from '@systole/cib';
+import { sh, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
-import type { Item } from '@systole/language/model/items';
+import { fromConfiguration, type Item } from '@systole/language/model/items';
 import { readValue, withValue } from '@systole/language/model/values';
-import { fitted } from '../recipes/fitted.ts';
 
 export function edited(configuration: Configuration, edit: (draft: Draft) => void): Configuration {
   const draft = new Draft(configuration);
@@ -17,24 +16,30 @@ export function assign(draft: Draft, id: string, field: 'meta' | 'parameters', n
   if (readValue(item, field, name) !== value) draft.update(withValue(item, field, name, value));
 }
 
-/** `base`, or else the first of `base2`, `base3`, … that is not taken. */
-export function freeId(draft: Draft, base: string): string {
-  let id = base;
-  for (let number = 2; draft.find(id) !== undefined; number += 1) id = `${base}${number}`;
-  return id;
+/** Returns a function that chooses `base`, or else the first of `base2`, `base3`, … that neither the draft nor an earlier call has taken. */
+export function idChooser(draft: Draft): (base: string) => string {
+  const chosen = new Set<string>();
+  return (base) => {
+    let id = base;
+    for (let number = 2; chosen.has(id) || draft.find(id) !== undefined; number += 1) id = `${base}${number}`;
+    chosen.add(id);
+    return id;
+  };
 }
 
-/** Parses the statement of a primitive under another ID. */
-export function primitiveFrom(statement: string, id: string): Primitive {
-  const [primitive] = fitted(emptyConfiguration, id, statement.replace(/^primitive \S+/m, `primitive ${id}`)).resources;
-  invariant(primitive?.kind === 'primitive', 'the statement defines a primitive');
-  return primitive;
+export const freeId = (draft: Draft, base: string): string => idChooser(draft)(base);
+
+export const itemsOf = (resources: readonly Resource[], constraints: readonly Constraint[] = []): readonly Item[] =>
+  fromConfiguration({ ...emptyConfiguration, resources, constraints });
+
+export function putItems(draft: Draft, resources: readonly Resource[], constraints: readonly Constraint[]): void {
+  for (const item of itemsOf(resources, constraints)) draft.update(item);
 }
 
 export const putPrimitive = (draft: Draft, value: Primitive): void =>
   draft.update({ kind: 'primitive', id: value.id, value });
 
-export const groupOf = (id: string, members: readonly string[]): Item => ({
+const groupOf = (id: string, members: readonly string[]): Item => ({
   kind: 'group',
   id,
   value: { kind: 'group', id, members, meta: [], parameters: [] },

@@ -9,7 +9,7 @@ export function fastFailoverWarnings({ name, named }: ServiceRequest, after: Con
   const found = fastFailoversOf(after).find(({ service }) => service.name === name);
   if (found === undefined) return [];
   const { service, delayMs, obstacle } = found;
-  const isNamed = named.has('fastFailoverMs');
+  const isNamed = named.has('fast-failover');
   if (isNamed && service.volume === undefined)
     throw refused(`--fast-failover requires a replicated volume; give ${name} one with --data and --disk`);
   if (obstacle !== undefined && isNamed) throw refused(`--fast-failover would have no effect, because ${obstacle}`);

@@ -2,25 +2,24 @@
 import type { Configuration } from '@systole/cib';
 import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '../parts.ts';
-import type { ServiceRequest } from './request.ts';
-import { readSettings, singleOptions } from './settings.ts';
+import { readOptions } from './adoption.ts';
+import { declarationKeys, isReadable } from './effects.ts';
+import { keysOf } from './options.ts';
+import { type ServiceRequest, shellName } from './request.ts';
 
 /** `after` has the result of the request. @throws SystoleError `refused` */
-export function refuseIneffectiveOptions({ name, settings, named }: ServiceRequest, after: Configuration): void {
+export function refuseIneffectiveOptions({ name, definition, named }: ServiceRequest, after: Configuration): void {
   const service = serviceNamed(after, name);
-  const given = (Object.keys(singleOptions) as (keyof typeof singleOptions)[]).filter(
-    (setting) => named.has(setting) && Boolean(settings[setting]),
-  );
-  const declared = given.find((setting) => setting === 'hasLocalData' || setting === 'hasSharedData');
+  const given = keysOf(definition).filter((key) => named.has(key));
+  const declared = declarationKeys.find((key) => given.includes(key));
   if (declared !== undefined && service.volume !== undefined)
-    throw refused(`--${singleOptions[declared]} does not apply, because ${name} has a replicated volume`);
+    throw refused(`${shellName(declared)} does not apply, because ${name} has a replicated volume`);
   if (
-    declared === 'hasLocalData' &&
+    declared === 'local-data' &&
     after.resources.some(({ id, kind }) => id === name && (kind === 'clone' || kind === 'bundle'))
   )
     throw refused(`--local-data does not apply, because each instance of ${name} has its own data`);
-  const stored = readSettings(after, service);
-  // Fast failover has checks of its own.
-  const lost = given.find((setting) => setting !== 'fastFailoverMs' && stored[setting] === undefined);
-  if (lost !== undefined) throw refused(`--${singleOptions[lost]} does not apply to ${name}, which has no such part`);
+  const live = readOptions(after, service);
+  const lost = given.find((key) => isReadable(key) && live[key] === undefined);
+  if (lost !== undefined) throw refused(`${shellName(lost)} does not apply to ${name}, which has no such part`);
 }

@@ -7,8 +7,10 @@ import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '../parts.ts';
 import { comparisonWarnings } from './comparison-warnings.ts';
 import { unsharedData } from './data-mounts.ts';
+import { durationMs } from './effects.ts';
 import { fastFailoverWarnings } from './fast-failover.ts';
 import { preflight, type Surveys } from './preflight.ts';
+import { programKeys } from './programs.ts';
 import { allowingReplicatedFiles } from './replicated-files.ts';
 import type { ServiceRequest } from './request.ts';
 
@@ -29,8 +31,12 @@ export const surveyedNodes = ({ programs }: Surveys): readonly string[] =>
   (programs[0]?.nodes ?? []).map(({ node }) => node);
 
 /** A change does not make a service depend on fencing any more than it did. */
-const startsToNeedFencing = ({ settings }: ServiceRequest, surveys: Surveys, existing: Existing | undefined): boolean =>
-  existing === undefined && !settings.isStateless && surveyedNodes(surveys).length + surveys.unchecked.length > 1;
+const startsToNeedFencing = (
+  { definition }: ServiceRequest,
+  surveys: Surveys,
+  existing: Existing | undefined,
+): boolean =>
+  existing === undefined && !definition.stateless && surveyedNodes(surveys).length + surveys.unchecked.length > 1;
 
 /** The nodes about whose fencing `objectionsTo` must be told. */
 export const nodesToFence = (
@@ -51,7 +57,7 @@ export function objectionsTo(
   fencing: FencingProblem,
   existing?: Existing,
 ): Objections {
-  const { name, settings, named } = request;
+  const { name, definition, named } = request;
   if (clusterOption(before, 'maintenance-mode'))
     throw refused('the cluster is in maintenance mode, and starts nothing; run: systole maintenance off');
   const { volume } = serviceNamed(after, name);
@@ -59,19 +65,19 @@ export function objectionsTo(
   const source = request.storage && volume && soleCopyOf(after, volume);
   const holders = source === undefined ? (existing?.activeNodes ?? []) : [source];
   const expected = allowingReplicatedFiles(surveys, volume?.directories ?? [], holders);
-  const found = preflight(settings, expected, existing?.activeNodes);
+  const found = preflight(definition, expected, existing?.activeNodes);
   const problems = [...surveys.unchecked, ...found.problems, ...unsharedData(request, surveys.programs)];
   const warnings = [...found.warnings, ...fastFailoverWarnings(request, after)];
   if (fencing !== undefined) {
     const stateless =
-      settings.addresses.length === 0 ? '' : 'If a second copy of the service does no harm, add --stateless.\n    → ';
+      definition.ip === undefined ? '' : 'If a second copy of the service does no harm, add --stateless.\n    → ';
     problems.push(
       `a service that runs on one node at a time needs fencing, but ${fencing.text}.\n    → ${stateless}${fencing.fix}`,
     );
   }
   if (startsToNeedFencing(request, surveys, existing) && !clusterOption(before, 'fencing-enabled'))
     warnings.push(`fencing is disabled, so ${name} can run twice if a node hangs or is cut off`);
-  if (named.has('programs') && !named.has('standbyFiles'))
+  if (programKeys.some((key) => named.has(key)) && definition['standby-files'] === undefined)
     warnings.push(...surveys.programs.flatMap((one) => comparisonWarnings(name, one)));
   return { problems, warnings };
 }
@@ -81,13 +87,13 @@ export function objectionsTo(
  * limit belongs to the cluster, so only the first service that exceeds it gets a note.
  */
 export function stopLimitRemark(
-  { name, settings: { isStateless, stopTimeoutMs = 0 } }: ServiceRequest,
+  { name, definition }: ServiceRequest,
   configuration: Configuration,
   status: Pick<StatusReport, 'selfFencing' | 'quorum'>,
 ): string | undefined {
-  const limit = isStateless ? undefined : stopLimit(configuration, status);
+  const limit = definition.stateless ? undefined : stopLimit(configuration, status);
   if (limit === undefined) return undefined;
-  const slow = slowStop(name, stopTimeoutMs, 'may take', limit);
+  const slow = slowStop(name, durationMs(definition['stop-timeout']) ?? 0, 'may take', limit);
   if (slow !== undefined) return formatDiagnostic(slow);
   const { tops } = serviceNamed(configuration, name);
   if (stopLimitNote(configuration, limit, (id) => !tops.includes(id)) !== undefined) return undefined;

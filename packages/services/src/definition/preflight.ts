@@ -5,8 +5,9 @@ import type { Program } from '@systole/diagnostics/findings/programs';
 import { ownUnit } from '@systole/diagnostics/findings/service-units';
 import { refused } from '@systole/procedures/run';
 import { byText } from '../by-text.ts';
-import { isSameIp, type ServiceRequest } from './request.ts';
-import { parameterOf, type Settings } from './settings.ts';
+import { parameterOf } from './layout.ts';
+import type { Definition } from './options.ts';
+import { ipsOf, isSameIp, programsOf } from './programs.ts';
 import { subnetContains } from './subnet.ts';
 
 export interface SurveyedNode extends ServiceSurvey {
@@ -41,16 +42,13 @@ const fixedPortMax = 32_767;
 
 /** `active` are the nodes on which the cluster already runs the service. */
 export function preflight(
-  settings: Settings,
+  definition: Definition,
   { programs, addresses }: Surveys,
   active: readonly string[] = [],
 ): Preflight {
   const all = programs.flatMap(({ nodes }) => nodes);
   const ports = new Set([
-    checkedPort(
-      settings.check ?? '',
-      settings.addresses.map(({ ip }) => ip),
-    ),
+    checkedPort(definition.check ?? '', ipsOf(definition)),
     ...all.flatMap(({ listeners }) =>
       listeners.filter(({ isOwn, port }) => isOwn === true && port <= fixedPortMax).map(({ port }) => port),
     ),
@@ -63,11 +61,11 @@ export function preflight(
   const problems = [
     ...programs.flatMap(({ nodes }) => installationProblems(nodes)),
     ...addresses.flatMap(({ ip, isNew, nodes }) =>
-      byText(nodes, ({ installation }) => addressProblems(ip, settings.nic, installation, isNew)),
+      byText(nodes, ({ installation }) => addressProblems(ip, definition.nic, installation, isNew)),
     ),
     ...byText(programs[0]?.nodes ?? [], (one) => (running.has(one.node) ? [] : portProblems(one, ports))),
   ];
-  const hasCheck = settings.check !== undefined || settings.addresses.length === 0 || programs.length === 0;
+  const hasCheck = definition.check !== undefined || definition.ip === undefined || programs.length === 0;
   const warnings = [
     ...programs.flatMap(({ nodes }) => byText(nodes, ({ installation }) => installation.warnings)),
     ...(hasCheck ? [] : ['without --check, a crash is detected, but a hang, an error or a slow start is not']),
@@ -116,18 +114,18 @@ const portProblems = ({ listeners }: SurveyedNode, ports: ReadonlySet<unknown>):
 /** @throws SystoleError `refused` if another resource has one of the units, projects or addresses. */
 export function refuseDuplicates(
   { resources }: Configuration,
-  { settings }: ServiceRequest,
+  definition: Definition,
   own: readonly string[] = [],
 ): void {
   for (const primitive of allPrimitives(resources).filter(({ id }) => !own.includes(id))) {
     const { id, agent } = primitive;
     const used = [agent && ownUnit(agent), agent?.type === 'compose' && parameterOf(primitive, 'directory')];
-    const program = settings.programs.find(({ kind, value }) => kind !== 'command' && used.includes(value));
+    const program = programsOf(definition).find(({ kind, value }) => kind !== 'command' && used.includes(value));
     if (program !== undefined) throw refused(`${program.value} already belongs to the resource ${id}`);
-    const address = settings.addresses.find(({ ip }) => isSameIp(ip, parameterOf(primitive, 'ip') ?? ''));
+    const address = ipsOf(definition).find((ip) => isSameIp(ip, parameterOf(primitive, 'ip') ?? ''));
     if (address !== undefined)
       throw refused(
-        `${address.ip} already belongs to the resource ${id}. To run several programs behind one address, put them in one service by repeating --unit or --command (see: systole service set --help)`,
+        `${address} already belongs to the resource ${id}. To run several programs behind one address, put them in one service by repeating --unit or --command (see: systole service set --help)`,
       );
   }
 }

@@ -2,7 +2,7 @@
 import type { AgentLookup } from '@systole/admission/lint/parameters';
 import { allPrimitives, type Configuration, type Primitive, servicesOfConfiguration } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
-import { layoutOf, metaOf, parameterOf } from './settings.ts';
+import { layoutOf, metaOf, parameterOf } from './layout.ts';
 
 export interface Value {
   readonly subject: string;

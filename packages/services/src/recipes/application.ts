@@ -1,4 +1,4 @@
-/** The recipes for the operator's own software: a unit, a command or a Compose project. `systole service add` fills them in. */
+/** The recipes for the operator's own software: a unit, a command or a Compose project. */
 import { sh } from '@systole/kernel';
 import { address, addressOptions } from './address.ts';
 import { healthCheck, type Parameter, type Recipe } from './recipe.ts';
@@ -83,7 +83,7 @@ export const application: Recipe = {
   summary: 'your own command or systemd unit, with a health check and a floating IP address',
   details:
     'Specify either command or unit. The application must be installed on all nodes. Only the cluster can start the unit.\n' +
-    'Without url, a crash is detected, but a hang is not. "systole service add" checks the nodes, and fills in this recipe.',
+    'Without url, a crash is detected, but a hang is not. "systole service add" creates the same, and also checks the nodes.',
   parameters: [
     { name: 'id', meaning: 'name of the group', kind: 'id', fallback: 'app' },
     ...programParameters,

@@ -1,7 +1,7 @@
 /** Plans what `service remove` does with a replicated volume. */
 import type { Configuration, ServiceParts, Volume } from '@systole/cib';
 import { refused } from '@systole/procedures/run';
-import { readSettings, unitsOf } from '../definition/settings.ts';
+import { definitionOf } from '../definition/stored.ts';
 import type { VolumeRelease } from '../steps/volume-tasks.ts';
 import { type CopyState, newestCopy } from './copies.ts';
 
@@ -23,7 +23,7 @@ export function releaseOf(
   return {
     volume,
     suffix,
-    units: unitsOf(readSettings(configuration, service)),
+    units: definitionOf(configuration, service.name).units ?? [],
     nodes: copies.filter(({ isOnline }) => isOnline).map(({ node }) => node),
     ...(newest !== undefined && { newest }),
   };

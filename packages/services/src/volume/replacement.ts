@@ -7,7 +7,9 @@ import { startupOf } from '../definition/change-plan.ts';
 import type { FencingProblem } from '../definition/objections.ts';
 import type { SurveyedProgram } from '../definition/preflight.ts';
 import { withoutReplicatedFiles } from '../definition/replicated-files.ts';
-import { readSettings, type Settings, targetOf, unitsOf } from '../definition/settings.ts';
+import type { Definition } from '../definition/options.ts';
+import { targetOf } from '../definition/programs.ts';
+import { definitionOf } from '../definition/stored.ts';
 import { outsideCopies } from '../definition/unit-installation.ts';
 import { needVolume, serviceNamed } from '../parts.ts';
 import type { CopyReplacement } from '../steps/volume-replacement.ts';
@@ -35,7 +37,7 @@ export interface Replacement {
 
 export interface ReplacedCopy extends Replacement {
   readonly volume: Volume;
-  readonly settings: Settings;
+  readonly definition: Definition;
   readonly old: CopyState;
   readonly keeper: CopyState;
   /** The disk of the primary is replaced, so the directories are mounted from the volume, and the cluster runs the programs. */
@@ -64,8 +66,8 @@ export function replacedCopy(
     throw refused(`${to} is not a member of the cluster; see: systole cluster add --help`);
   const obstacle = replacementObstacle(name, old, keeper);
   if (obstacle !== undefined) throw unchanged(`replace the copy on ${from}`, [obstacle]);
-  const settings = readSettings(configuration, service);
-  return { ...request, volume, settings, old, keeper, isInService: old.isPrimary && to === from };
+  const definition = definitionOf(configuration, service.name);
+  return { ...request, volume, definition, old, keeper, isInService: old.isPrimary && to === from };
 }
 
 /** The node that gets the new copy, and the one that has the files. @throws SystoleError `refused` if one has not answered. */
@@ -80,7 +82,7 @@ export function replacementNodes({ from, to, old, keeper, found, isInService }: 
 }
 
 export function replacementObjections(facts: ReplacementFacts, fencing: FencingProblem): VolumeObjections {
-  const { from, to, volume, settings, found, programs } = facts;
+  const { from, to, volume, definition, found, programs } = facts;
   const { minor, port, sizeMib, directories } = volume;
   const { target, primary } = replacementNodes(facts);
   const [disk] = target.storage.disks;
@@ -97,7 +99,7 @@ export function replacementObjections(facts: ReplacementFacts, fencing: FencingP
     ...programs.flatMap(({ nodes }) =>
       byText(nodes, ({ installation }) => withoutReplicatedFiles(installation, directories).problems),
     ),
-    ...(settings.programs.some(({ kind }) => kind === 'compose') ? [] : ownerProblems(primary, target)),
+    ...(definition.compose === undefined ? ownerProblems(primary, target) : []),
   ];
   return { problems, risks };
 }
@@ -109,7 +111,7 @@ export function planReplacement(
   { id, suffix, isRunning }: { readonly id: string; readonly suffix: string; readonly isRunning: boolean },
 ): { readonly input: CopyReplacement; readonly steps: readonly string[] } {
   const { configuration } = cib;
-  const { name, from, to, device, volume: before, settings, old, keeper, programs, isInService } = facts;
+  const { name, from, to, device, volume: before, definition, old, keeper, programs, isInService } = facts;
   const { target, primary } = replacementNodes(facts);
   const copy = newCopy(target, target.storage.disks[0], id);
   const volume = { ...before, copies: before.copies.map((one) => (one.node === from ? copy : one)) };
@@ -119,11 +121,11 @@ export function planReplacement(
     copy,
     keeper: keeper.node,
     suffix,
-    units: unitsOf(settings),
+    units: definition.units ?? [],
     ...(to !== from && old.isOnline && { former: from }),
     parents: primary.storage.directories.flatMap(({ parents }) => parents),
     outside: programs
-      .flatMap(({ program, nodes }) => outsideCopies(targetOf(name, settings, program), nodes))
+      .flatMap(({ program, nodes }) => outsideCopies(targetOf(name, definition, program), nodes))
       .map((one) => ({ ...one, unused: [] })),
     hasMountPoints: isInService || (to === from && target.storage.directories.every(({ isPrepared }) => isPrepared)),
     pin: {

@@ -9,7 +9,6 @@ import type { FencingProblem } from '../definition/objections.ts';
 import type { Surveys } from '../definition/preflight.ts';
 import { withoutReplicatedFiles } from '../definition/replicated-files.ts';
 import { diskOn, type ServiceRequest, type StorageRequest } from '../definition/request.ts';
-import { unitsOf } from '../definition/settings.ts';
 import { isWithin } from '../state/service-data.ts';
 import {
   type Candidate,
@@ -62,8 +61,7 @@ interface Fresh {
 export const foundDirectories = ({ programs }: Surveys): readonly string[] =>
   programs.flatMap(({ nodes }) => nodes.flatMap(({ installation }) => installation.stateDirectories ?? []));
 
-export const projectOf = ({ settings }: ServiceRequest): string | undefined =>
-  settings.programs.find(({ kind }) => kind === 'compose')?.value;
+export const projectOf = ({ definition }: ServiceRequest): string | undefined => definition.compose;
 
 const protectionOf = ({ protection }: ServiceRequest): VolumeProtection => ({ encrypt: true, ...protection });
 
@@ -153,7 +151,7 @@ const omittedVolumes = ({ surveys, directories }: SetupChoice): readonly string[
 
 export function planSetup(choice: SetupChoice, { suffix, ids }: Fresh): VolumePlan {
   const { request, storage, directories, candidates, pair, numbers } = choice;
-  const [{ name, settings }, [from, to]] = [request, pair];
+  const [{ name, definition }, [from, to]] = [request, pair];
   const [source, peer] = [newCopy(from, diskOf(storage, from), ids[0]), newCopy(to, diskOf(storage, to), ids[1])];
   const sizeMib = sizeOf(pair.map((one) => diskOf(storage, one)));
   const volume = {
@@ -176,5 +174,5 @@ export function planSetup(choice: SetupChoice, { suffix, ids }: Fresh): VolumePl
     ...(kept.length === 0 ? [] : [`keep the original directories on ${kept.join(' and ')}, with the suffix ${suffix}`]),
   ];
   const parents = from.storage.directories.flatMap((one) => one.parents);
-  return { volume, source, peer, suffix, units: unitsOf(settings), parents, steps, kept };
+  return { volume, source, peer, suffix, units: definition.units ?? [], parents, steps, kept };
 }

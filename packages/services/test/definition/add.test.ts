@@ -6,17 +6,18 @@ import { isDefinedAs } from '../../src/definition/addition.ts';
 import { comparedFiles } from '../../src/definition/compared-files.ts';
 import { comparisonWarnings } from '../../src/definition/comparison-warnings.ts';
 import { preflight, type SurveyedNode } from '../../src/definition/preflight.ts';
+import { ipsOf } from '../../src/definition/programs.ts';
 import type { ServiceRequest } from '../../src/definition/request.ts';
 import { aliasedUnit, nodesWithData } from '../../src/definition/unit-installation.ts';
 import { added, node, service, surveyed } from './support.ts';
 
 const shop = service('shop --unit shop --ip 10.0.0.100 --check http://localhost:8080/');
-const definitionOf = (request: ServiceRequest, nodes: SurveyedNode[]): string => added(request, undefined, nodes).text;
+const textOf = (request: ServiceRequest, nodes: SurveyedNode[]): string => added(request, undefined, nodes).text;
 
 describe('the command line of service add', () => {
   test.each([
     ['shop', 'specify --unit, --command or --compose'],
-    ['shop --unit a --compose /b', 'cannot be combined'],
+    ['shop --unit a --compose /b', '--compose contradicts --unit'],
     ['shop --command sleep 5', 'put a command with arguments in quotes'],
     ['1shop --unit a', 'invalid name'],
     ['shop --unit /etc/a.service', 'is not the name of a unit'],
@@ -33,16 +34,14 @@ describe('the command line of service add', () => {
   ])('refuses %s', (line, message) => expect(() => service(line)).toThrow(message));
 
   test('accepts the Compose file in place of its directory', () => {
-    expect(service('a --compose /srv/a/docker-compose.yml').settings.programs).toEqual([
-      { kind: 'compose', value: '/srv/a' },
-    ]);
+    expect(service('a --compose /srv/a/docker-compose.yml').definition).toEqual({ compose: '/srv/a' });
   });
 });
 
 describe('the checks of the nodes', () => {
   const problems = (nodes: SurveyedNode[], wanted = shop) => {
-    const addresses = wanted.settings.addresses.map(({ ip }) => ({ ip, isNew: true, nodes }));
-    return preflight(wanted.settings, { programs: surveyed(wanted, nodes), addresses, unchecked: [] }).problems;
+    const addresses = ipsOf(wanted.definition).map((ip) => ({ ip, isNew: true, nodes }));
+    return preflight(wanted.definition, { programs: surveyed(wanted, nodes), addresses, unchecked: [] }).problems;
   };
   const listener = { address: '*', port: 8080, process: 'python3' };
 
@@ -113,20 +112,19 @@ describe('the generated configuration', () => {
   test.each(['a --command run --ip 10.0.0.100', 'a --compose /srv/a'])(
     'does not inherit allow-duplicates: %s',
     (line) => {
-      const configuration = configured(defaults + definitionOf(service(line), [node('n1')]));
+      const configuration = configured(defaults + textOf(service(line), [node('n1')]));
       const classes = ['a', 'a-ip', 'a-server', 'a-containers'].map((id) => recoveryClass(configuration, id));
       expect(new Set(classes)).toEqual(new Set(['exclusive']));
     },
   );
 
   test('is recognized when the command is repeated, also as release 0.6.0 wrote it', () => {
-    const released = definitionOf(shop, [node('n1')]).replace(' allow-duplicates=false', '');
+    const released = textOf(shop, [node('n1')]).replace(' allow-duplicates=false', '');
     const isDefined = (request: ServiceRequest) => isDefinedAs(configured(released), request, surveyed(request));
     expect(isDefined(shop)).toBe(true);
     expect(isDefined(service('other --unit other'))).toBe(false);
-    expect(() => isDefined(service('shop --unit shop --ip 10.0.0.101'))).toThrow(
-      /--ip: 10.0.0.100 → 10.0.0.101.*systole service set shop .* --unset check$/s,
-    );
+    expect(() => isDefined(service('shop --unit shop --ip 10.0.0.101'))).toThrow('--ip: 10.0.0.100 → 10.0.0.101');
+    expect(() => isDefined(service('shop --unit shop'))).toThrow(/systole service set shop .* --unset ip$/s);
   });
 
   test.each([
@@ -141,7 +139,7 @@ describe('the generated configuration', () => {
     'a --unit php --command run --unit nginx --ip 10.0.0.100 --ip fd00::9 --check http://localhost/',
     'a --unit php --unit nginx --ip 10.0.0.100 --ip fd00::9 --check http://localhost/ --stateless',
   ])('is valid for %s', (line) => {
-    const text = definitionOf(service(line), [node('n1')]).replace('A=******', 'A=1');
+    const text = textOf(service(line), [node('n1')]).replace('A=******', 'A=1');
     const configuration = configured(`node 1: n1\nnode 2: n2\n${text}`);
     expect(lint(configuration, 0, { hasDevice: true }).filter(({ text }) => !/fenc/.test(text))).toEqual([]);
     expect(isDefinedAs(configuration, service(line), surveyed(service(line)))).toBe(true);
@@ -157,22 +155,22 @@ describe('the generated configuration', () => {
     [['--compose', '/srv/my shop'], "compose check '/srv/my shop'"],
     [['--compose', '/srv/my shop', '--ip', '10.0.0.100', '--stateless'], 'directory="/srv/my shop"'],
   ])('keeps the spaces in the paths of %j', (words, expected) => {
-    const text = definitionOf(service('a', ...words), [node('n1')]);
+    const text = textOf(service('a', ...words), [node('n1')]);
     expect(text).toContain(expected);
     expect(configured(text).resources).not.toEqual([]);
   });
 
   test("outlasts the unit's longest timeouts, unless the operator sets them", () => {
     const nodes = [node('n1', { startTimeoutMs: 5000 }), node('n2', { stopTimeoutMs: 180_000 })];
-    expect(definitionOf(shop, nodes)).toContain('op start timeout=100s interval=0 op stop timeout=190s');
-    expect(definitionOf(service('a --unit a --start-timeout 5min'), nodes)).toContain('op start timeout=300s');
+    expect(textOf(shop, nodes)).toContain('op start interval=0s timeout=100s op stop interval=0s timeout=190s');
+    expect(textOf(service('a --unit a --start-timeout 5min'), nodes)).toContain('op start interval=0s timeout=300s');
   });
 
   test('compares only the configuration files that are the same now', () => {
     const nodes = ['n1', 'n2'].map((name) => node(name, { configuration: { '/etc/a': 'same', '/etc/b': name } }));
-    expect(definitionOf(shop, nodes)).toContain('standby-files="/etc/a" ');
+    expect(textOf(shop, nodes)).toContain('standby-files="/etc/a" ');
     expect(comparedFiles(nodes).differing).toEqual(['/etc/b']);
-    expect(definitionOf(service('a --unit a --standby-files', ''), nodes)).not.toContain('standby-files');
+    expect(textOf(service('a --unit a --standby-files', ''), nodes)).not.toContain('/etc/a');
   });
 
   /** Each node has these files in /etc/a, with its name as their content. */
@@ -185,7 +183,7 @@ describe('the generated configuration', () => {
 
   test('excludes only the file that differs, and says so', () => {
     const nodes = withOwnFiles('main.cf');
-    expect(definitionOf(shop, nodes)).toMatch(/standby-files="\/etc\/a" .*standby-files-exclude="\/etc\/a\/main.cf" /);
+    expect(textOf(shop, nodes)).toMatch(/standby-files="\/etc\/a" .*standby-files-exclude="\/etc\/a\/main.cf" /);
     expect(comparisonWarnings('shop', { program: { kind: 'unit', value: 'a.service' }, nodes })).toEqual([
       expect.stringMatching(/will not be compared: \/etc\/a\/main.cf\. .*standby-files-exclude/),
     ]);

@@ -7,8 +7,9 @@ import { Context } from '../../../cli/src/shell/context.ts';
 import { readOptions } from '../../../cli/src/shell/options.ts';
 import { quietTerminal } from '../../../cli/test/support.ts';
 import { withFirstDataNode, withKeptDataNode } from '../../src/definition/data-choice.ts';
-import { withSettings } from '../../src/definition/edit.ts';
-import { added, change, node, service, settingsOf, surveyed } from './support.ts';
+import { withChangedService } from '../../src/definition/apply.ts';
+import { definitionOf } from '../../src/definition/stored.ts';
+import { added, change, node, service, surveyed } from './support.ts';
 
 const cluster = { node: 'n2', nodes: [{ name: 'n1' }, { name: 'n2' }, { name: 'n3', standby: true }] } as const;
 const [idle, running, stored] = [{}, { isRunning: true }, { hasStoredData: true }];
@@ -49,14 +50,14 @@ test('"service set" keeps the node, and only another declaration releases it', (
   const { configuration } = added(service('wiki --unit wiki --local-data --data-from n1'));
   const set = (line: string) => {
     const request = withKeptDataNode(change(configuration, `wiki ${line}`), 'n1', cluster);
-    return withSettings(configuration, request, surveyed(request));
+    return withChangedService(configuration, request, surveyed(request));
   };
   for (const line of ['--local-data', '--unit other', '--ip 10.0.0.100'])
     expect(dataNodeOf(set(line), 'wiki')).toBe('n1');
   expect(() => set('--local-data --data-from n2')).toThrow('systole service abandon-data wiki n2');
   expect(() => set('--unset local-data')).toThrow('specify where the data is instead');
   expect(JSON.stringify(set('--shared-data'))).not.toContain('data-node');
-  expect(settingsOf(set('--no-data'), 'wiki')).toMatchObject({ hasNoData: true, hasLocalData: undefined });
+  expect(definitionOf(set('--no-data'), 'wiki')).toEqual({ units: ['wiki.service'], 'no-data': true });
 });
 
 function choose(line: string, stateDirectories: readonly string[], answer?: string, flags: readonly string[] = []) {
@@ -77,6 +78,6 @@ test('without a choice, the command refuses, and what was found is only a sugges
 
 test('on a terminal, it asks', async () => {
   const { configuration } = added(await choose('', [], 'shared-data'));
-  expect(settingsOf(configuration, 'wiki').hasSharedData).toBe(true);
+  expect(definitionOf(configuration, 'wiki')['shared-data']).toBe(true);
   await expect(choose('', [], 'cancel')).rejects.toThrow('wiki was not added');
 });

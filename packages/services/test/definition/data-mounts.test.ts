@@ -2,9 +2,9 @@
 import type { Installation } from '@systole/api';
 import { allPrimitives, type Configuration, emptyConfiguration } from '@systole/cib';
 import { expect, test } from 'vitest';
-import { withSettings } from '../../src/definition/edit.ts';
+import { withChangedService } from '../../src/definition/apply.ts';
 import { objectionsTo } from '../../src/definition/objections.ts';
-import { metaOf } from '../../src/definition/settings.ts';
+import { metaOf } from '../../src/definition/layout.ts';
 import { added, change, node, service, surveyed } from './support.ts';
 
 type Found = Partial<Installation>;
@@ -48,7 +48,7 @@ test('only another declaration removes the record', () => {
   const { configuration } = add('--shared-data', mounted('/a'));
   const set = (options: string): readonly string[] => {
     const request = change(configuration, `wiki ${options}`);
-    return mountsIn(withSettings(configuration, request, surveyed(request, nodesWith([empty]))));
+    return mountsIn(withChangedService(configuration, request, surveyed(request, nodesWith([empty]))));
   };
   expect(['--shared-data', '--unit other', '--no-data'].map(set)).toEqual([['/a'], ['/a'], []]);
 });

@@ -1,25 +1,21 @@
 import { expect, test } from 'vitest';
 import { fastWiki } from '../../../../test/support/fast-failover.ts';
-import { readChange } from '../../../cli/src/commands/service/request.ts';
 import { configured } from '../../../diagnostics/test/support.ts';
-import { withSettings } from '../../src/definition/edit.ts';
+import { withChangedService } from '../../src/definition/apply.ts';
 import { fastFailoverWarnings } from '../../src/definition/fast-failover.ts';
-import { readSettings } from '../../src/definition/settings.ts';
-import { serviceNamed } from '../../src/parts.ts';
+import { definitionOf } from '../../src/definition/stored.ts';
+import { change } from './support.ts';
 
 function set(options: string, text = fastWiki) {
   const before = configured(text);
-  const request = readChange(['wiki', ...options.split(' ')])[1](readSettings(before, serviceNamed(before, 'wiki')));
-  const after = withSettings(before, request, []);
-  return [
-    readSettings(after, serviceNamed(after, 'wiki')).fastFailoverMs,
-    fastFailoverWarnings(request, after).join('\n'),
-  ];
+  const request = change(before, `wiki ${options}`);
+  const after = withChangedService(before, request, []);
+  return [definitionOf(after, 'wiki')['fast-failover'], fastFailoverWarnings(request, after).join('\n')];
 }
 
 test('setting the option says what it gives up, and other changes keep it', () => {
-  expect(set('--fast-failover 2s')).toEqual([2000, expect.stringMatching(/pause.*2s kills wiki[^]*suspended machine/)]);
-  expect(set('--no-data')).toEqual([1000, '']);
+  expect(set('--fast-failover 2s')).toEqual(['2s', expect.stringMatching(/pause.*2s kills wiki[^]*suspended machine/)]);
+  expect(set('--start-timeout 5min')).toEqual(['1s', '']);
   expect(set('--unset fast-failover')).toEqual([undefined, '']);
 });
 

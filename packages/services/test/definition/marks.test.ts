@@ -25,10 +25,11 @@ import { isDefinedAs } from '../../src/definition/addition.ts';
 import { stagesOf } from '../../src/definition/change-plan.ts';
 import { assign, edited } from '../../src/definition/draft-edits.ts';
 import { withMarks } from '../../src/definition/marks.ts';
+import { definitionOf } from '../../src/definition/stored.ts';
 import { serviceNamed } from '../../src/parts.ts';
 import { removeService } from '../../src/steps/steps.ts';
 import { withCopies, withVolume } from '../../src/volume/definition.ts';
-import { added, change, service, settingsOf, surveyed } from './support.ts';
+import { added, change, service, surveyed } from './support.ts';
 
 const create = (line: string, before?: Configuration): Configuration => added(service(line), before).configuration;
 
@@ -43,7 +44,8 @@ const load = (text: string, base = emptyConfiguration): Configuration =>
 const rewritten = (configuration: Configuration, edit: (text: string) => string): Configuration =>
   load(edit(printConfiguration(configuration)));
 
-const withoutMeta = (text: string): string => text.replaceAll(/ systole-(?:service|role)=\S+/g, '');
+const withoutMeta = (text: string): string =>
+  text.replaceAll(/ systole-(?:service|role|definition)=(?:"[^"]*"|\S+)/g, '');
 const withoutComments = (text: string): string => text.replaceAll(/^# systole-.*\n/gm, '');
 
 /** As release 0.7.0 has written it. */
@@ -129,7 +131,7 @@ describe('the marks of a service', () => {
     const renamed = configured('rename wiki docs\nrename shop store\nrename wiki-data files', all);
     expect(members(renamed)).toEqual({ backup: 'backup', docs: 'docs files', store: 'store shop-ip' });
     expect(warnings(renamed)).toEqual([]);
-    expect(settingsOf(renamed, 'store').needs).toEqual(['docs']);
+    expect(definitionOf(renamed, 'store').needs).toEqual(['docs']);
     const moved = withCopies(renamed, { ...volume, clone: 'files', copies: [copyOn('n1'), copyOn('n3')] });
     expect(printConfiguration(moved)).not.toContain('n2');
     const reused = configured('primitive wiki Dummy\ncolocation x inf: wiki files:Promoted', renamed);
@@ -163,7 +165,7 @@ describe('a hand-written constraint', () => {
 
   test('is not a value of --needs', () => {
     const after = configured('order mine Mandatory: backup shop symmetrical=false', all);
-    expect(settingsOf(after, 'shop').needs).toEqual(['wiki']);
+    expect(definitionOf(after, 'shop').needs).toEqual(['wiki']);
     expect(printConfiguration(set(after, 'shop --unset needs'))).toContain('order mine');
   });
 
@@ -234,7 +236,7 @@ describe('a service of an earlier release', () => {
 
   test('has the same parts and settings', () => {
     expect(members(old)).toEqual(expected);
-    expect(settingsOf(old, 'shop')).toEqual(settingsOf(all, 'shop'));
+    expect(definitionOf(old, 'shop')).toEqual(definitionOf(all, 'shop'));
   });
 
   test('is marked by a change, but not by a repeated command', () => {

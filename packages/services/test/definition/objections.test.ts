@@ -60,6 +60,6 @@ test.for([
     ],
   ],
 ] as const)('"service add %s" announces its steps in plain words', ([line, steps]) => {
-  const { settings } = service(line);
-  expect(describeSteps({ settings, nodes: ['n1', 'n2'], outside: [] })).toEqual(steps);
+  const { definition } = service(line);
+  expect(describeSteps({ definition, nodes: ['n1', 'n2'], outside: [] })).toEqual(steps);
 });

@@ -1,10 +1,11 @@
 import type { Installation } from '@systole/api';
 import { expect, test } from 'vitest';
 import { preflight, type SurveyedNode } from '../../src/definition/preflight.ts';
+import { programsOf } from '../../src/definition/programs.ts';
 import { allowingReplicatedFiles } from '../../src/definition/replicated-files.ts';
 import { service } from './support.ts';
 
-const { settings } = service('wiki --command /srv/wiki/bin/serve');
+const { definition } = service('wiki --command /srv/wiki/bin/serve');
 
 function surveyed(node: string, missing: readonly string[], namedFiles: readonly string[] = []): SurveyedNode {
   const missingPaths = Object.fromEntries(missing.map((path) => [`${path} does not exist`, path]));
@@ -22,8 +23,12 @@ function surveyed(node: string, missing: readonly string[], namedFiles: readonly
 }
 
 function problemsOf(...nodes: readonly SurveyedNode[]): readonly string[] {
-  const surveys = { programs: settings.programs.map((program) => ({ program, nodes })), addresses: [], unchecked: [] };
-  return preflight(settings, allowingReplicatedFiles(surveys, ['/srv/wiki'], ['n1'])).problems;
+  const surveys = {
+    programs: programsOf(definition).map((program) => ({ program, nodes })),
+    addresses: [],
+    unchecked: [],
+  };
+  return preflight(definition, allowingReplicatedFiles(surveys, ['/srv/wiki'], ['n1'])).problems;
 }
 
 test('only the node that has the data needs the files in the replicated directories', () => {

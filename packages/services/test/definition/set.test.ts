@@ -6,25 +6,22 @@ import { fastWiki } from '../../../../test/support/fast-failover.ts';
 import { commandLine } from '../../../cli/src/commands/service/procedure.ts';
 import { configured } from '../../../cli/test/support.ts';
 import { describeEffects, stagesOf, startupOf } from '../../src/definition/change-plan.ts';
-import {
-  describeDifference,
-  differences,
-  optionsOf,
-  parameterOf,
-  withoutSecretSettings,
-} from '../../src/definition/settings.ts';
+import { describeDifference, differences, shownWords } from '../../src/definition/differences.ts';
+import { parameterOf } from '../../src/definition/layout.ts';
+import { flagOf, optionKeys } from '../../src/definition/options.ts';
+import { definitionOf } from '../../src/definition/stored.ts';
 import { outsideCopies } from '../../src/definition/unit-installation.ts';
 import { routeMeta, routeParameter } from '../../src/definition/value-routes.ts';
 import { fitted } from '../../src/recipes/fitted.ts';
 import { endpointsOf } from '../../src/steps/reachability.ts';
-import { added, change, node, service, settingsOf, surveyed } from './support.ts';
+import { added, change, node, service, surveyed } from './support.ts';
 
 const create = (line: string, before?: Configuration): Configuration => added(service(line), before).configuration;
 const printed = (configuration: Configuration): string =>
   printItems(fromConfiguration(configuration)).replaceAll(/ *\\\n\s*/g, ' ');
 const shown = (configuration: Configuration, name = 'web'): string =>
-  optionsOf(withoutSecretSettings(settingsOf(configuration, name)))
-    .map(([option, value]) => `${option}=${value}`)
+  optionKeys
+    .flatMap((key) => shownWords(definitionOf(configuration, name), key).map((word) => `${flagOf(key)}=${word}`))
     .join(' ');
 
 function stages(before: Configuration, line: string, ...more: readonly string[]) {
@@ -39,9 +36,7 @@ const single = create('web --command a --command b --user u --env A=1 --env PASS
 
 describe('the settings of a service', () => {
   test('are read back in order, without secrets', () => {
-    expect(shown(single)).toBe(
-      'command=a command=b ip=10.0.0.100/24 start-timeout=100s user=u env=A=****** env=PASSWORD=******',
-    );
+    expect(shown(single)).toBe('command=a command=b ip=10.0.0.100/24 user=u env=A=****** env=PASSWORD=******');
     expect(commandLine('set', ['web', '--env', 'KEY=x', '--unset', 'ip=10.0.0.1'])).toBe(
       "service set web --env 'KEY=******' --unset ip=10.0.0.1",
     );
@@ -53,8 +48,8 @@ describe('the settings of a service', () => {
     );
     expect(text).toContain('environment="A=****** B=******"');
     const changed = differences(
-      settingsOf(configuration, 'web'),
-      settingsOf(set(configuration, 'web --env B=2'), 'web'),
+      definitionOf(configuration, 'web'),
+      definitionOf(set(configuration, 'web --env B=2'), 'web'),
     );
     expect(changed.map(describeDifference)).toEqual(['--env: A=******, B=****** → A=******, B=******NEW']);
   });
@@ -92,7 +87,7 @@ describe('service set', () => {
 
   test("stops comparing a replaced unit's file, and keeps the others", () => {
     const before = set(web, 'web --standby-files', '/etc/systemd/system/shop.service /srv/site.crt');
-    expect(settingsOf(set(before, 'web --unit other'), 'web').standbyFiles).toBe('/srv/site.crt');
+    expect(definitionOf(set(before, 'web --unit other'), 'web')['standby-files']).toEqual(['/srv/site.crt']);
   });
 
   test('announces that it disables the new unit, and whether it stops it', () => {
@@ -122,7 +117,7 @@ describe('service set', () => {
     const { interim, final } = stages(web, 'web --ip 10.0.0.101');
     expect(printed(interim)).toContain('group web-ips web-ip web-ip2');
     expect(recoveryOf(interim, 'web-ips').class).toBe('stateless');
-    expect(settingsOf(final, 'web').addresses).toEqual([{ ip: '10.0.0.101' }]);
+    expect(definitionOf(final, 'web').ip).toEqual(['10.0.0.101']);
   });
 
   test('moves the check to the program that starts last', () => {
@@ -138,9 +133,11 @@ describe('service set', () => {
   });
 
   test('changes single variables, and replaces only the named kind of program', () => {
-    expect(shown(set(single, 'web --env B=2 --unset env=A --unset user'))).toMatch(/100s env=PASSWORD=\S+ env=B=\S+$/);
+    expect(shown(set(single, 'web --env B=2 --unset env=A --unset user'))).toMatch(/24 env=PASSWORD=\S+ env=B=\S+$/);
     const mixed = create('web --command a --unit nginx');
-    expect(shown(set(mixed, 'web --command b --command c'))).toMatch(/^command=b command=c unit=nginx.service/);
+    expect(shown(set(mixed, 'web --command b --command c'))).toBe(
+      'unit=nginx.service command=b command=c start-order=command command unit',
+    );
   });
 
   test('orders a start after another service, without making the address wait for fencing', () => {
@@ -245,9 +242,9 @@ describe('the timeouts', () => {
     expect(replaced('web --command a', '--unit b', slow)).toBe('210s 310s');
   });
 
-  test('that the operator has chosen apply to the new program, unless its unit asks for more', () => {
+  test('that the operator has chosen apply to the new program', () => {
     expect(replaced('web --unit a --stop-timeout 10min', '--unit b', slow)).toBe('210s 610s');
-    expect(replaced('web --unit a --stop-timeout 2min', '--unit b', slow)).toBe('210s 310s');
+    expect(replaced('web --unit a --stop-timeout 2min', '--unit b', slow)).toBe('210s 130s');
     expect(replaced('web --unit a --stop-timeout 30s', '--unit b')).toBe('100s 40s');
     expect(replaced('web --unit a --stop-timeout 2min', '--command b')).toBe('120 100s 180s');
     expect(replaced('web --command a --stop-timeout 2min', '--unit b')).toBe('100s 130s');

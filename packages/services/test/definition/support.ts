@@ -2,10 +2,12 @@
 import type { Installation } from '@systole/api';
 import { type Configuration, emptyConfiguration } from '@systole/cib';
 import { readChange, readNewService } from '../../../cli/src/commands/service/request.ts';
-import { withNewService } from '../../src/definition/addition.ts';
+import { addedText } from '../../src/definition/addition.ts';
+import { withNewService } from '../../src/definition/apply.ts';
 import type { SurveyedNode, SurveyedProgram } from '../../src/definition/preflight.ts';
+import { programsOf } from '../../src/definition/programs.ts';
 import type { ServiceRequest } from '../../src/definition/request.ts';
-import { readSettings, type Settings } from '../../src/definition/settings.ts';
+import { loadService } from '../../src/definition/stored.ts';
 import { serviceNamed } from '../../src/parts.ts';
 
 export const service = (line: string, ...more: readonly string[]): ServiceRequest =>
@@ -32,16 +34,18 @@ export const node = (
   ...rest,
 });
 
-export const surveyed = ({ settings }: ServiceRequest, nodes = [node('n1')]): readonly SurveyedProgram[] =>
-  settings.programs.map((program) => ({ program, nodes }));
+export const surveyed = ({ definition }: ServiceRequest, nodes = [node('n1')]): readonly SurveyedProgram[] =>
+  programsOf(definition).map((program) => ({ program, nodes }));
 
-export const added = (request: ServiceRequest, before = emptyConfiguration, nodes?: SurveyedNode[]) =>
-  withNewService(before, request, surveyed(request, nodes));
+export function added(request: ServiceRequest, before = emptyConfiguration, nodes?: SurveyedNode[]) {
+  const configuration = withNewService(before, request, surveyed(request, nodes));
+  return { configuration, text: addedText(before, configuration) };
+}
 
-export const settingsOf = (configuration: Configuration, name: string): Settings =>
-  readSettings(configuration, serviceNamed(configuration, name));
+export const loaded = (configuration: Configuration, name: string) =>
+  loadService(configuration, serviceNamed(configuration, name));
 
 export function change(configuration: Configuration, line: string, ...more: readonly string[]): ServiceRequest {
-  const [name, apply] = readChange([...line.split(' '), ...more]);
-  return apply(settingsOf(configuration, name));
+  const { name, requestFor } = readChange([...line.split(' '), ...more]);
+  return requestFor(loaded(configuration, name));
 }

@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { directoriesOf } from '../../../cli/src/commands/service/volume-request.ts';
 import { edited } from '../../src/definition/draft-edits.ts';
 import type { StorageRequest } from '../../src/definition/request.ts';
+import { definitionOf } from '../../src/definition/stored.ts';
 import { serviceNamed } from '../../src/parts.ts';
 import {
   type Candidate,
@@ -25,7 +26,7 @@ import {
 import { recordSoleCopy, withCopies, withPin, withVolume } from '../../src/volume/definition.ts';
 import { planReplacement, replacedCopy, replacementObjections } from '../../src/volume/replacement.ts';
 import { chooseSetup, planSetup, type SetupFacts, setupObjections } from '../../src/volume/setup-choice.ts';
-import { added, node as surveyOf, service, settingsOf, surveyed } from './support.ts';
+import { added, node as surveyOf, service, surveyed } from './support.ts';
 
 const storageOf = (options: string): StorageRequest => service(`wiki --unit wiki ${options}`).storage as StorageRequest;
 const request = storageOf('--data /var/lib/wiki --disk /dev/vdb');
@@ -109,7 +110,7 @@ describe('the options', () => {
   });
 
   test('declare that there is no data', () => {
-    expect(settingsOf(added(service('wiki --unit wiki --no-data')).configuration, 'wiki').hasNoData).toBe(true);
+    expect(definitionOf(added(service('wiki --unit wiki --no-data')).configuration, 'wiki')['no-data']).toBe(true);
   });
 });
 

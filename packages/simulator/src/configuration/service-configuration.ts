@@ -1,11 +1,12 @@
 /** What the simulated operator asks of `service add` and `service set`. The production code turns that into resources. */
 import type { Installation } from '@systole/api';
 import type { Configuration } from '@systole/cib';
-import { defined } from '@systole/kernel';
-import { withNewService } from '@systole/services/definition/addition';
+import { defined, formatDuration } from '@systole/kernel';
+import { withNewService } from '@systole/services/definition/apply';
+import type { Definition } from '@systole/services/definition/options';
 import type { SurveyedProgram } from '@systole/services/definition/preflight';
-import type { ServiceRequest } from '@systole/services/definition/request';
-import { noSettings, type Settings } from '@systole/services/definition/settings';
+import { programsOf } from '@systole/services/definition/programs';
+import { newRequest, type ServiceRequest } from '@systole/services/definition/request';
 import type { ClusterSettings, ResourceSettings, ServiceSettings } from '../plan/settings.ts';
 import { volumeIds } from '../plan/volumes.ts';
 import { machineName } from '../world/machines/machine-names.ts';
@@ -15,14 +16,10 @@ import { releaseVariable, unitOf } from '../world/services/definitions.ts';
 /** A unit that hangs must not outlast the run. */
 const START_TIMEOUT_MS = 10_000;
 
-export const programSettings = (
-  name: string,
-  program: ServiceSettings['program'],
-  release: string,
-): Pick<Settings, 'programs' | 'environment'> =>
+export const programOptions = (name: string, program: ServiceSettings['program'], release: string): Definition =>
   program === 'unit'
-    ? { programs: [{ kind: 'unit', value: unitOf(name, release) }], environment: [] }
-    : { programs: [{ kind: 'command', value: `/usr/bin/${name}` }], environment: [`${releaseVariable}=${release}`] };
+    ? { units: [unitOf(name, release)] }
+    : { commands: [`/usr/bin/${name}`], env: { [releaseVariable]: release } };
 
 export function additionRequest(
   { resources, fastFailoverMs }: ClusterSettings,
@@ -30,23 +27,21 @@ export function additionRequest(
   release = '0',
 ): ServiceRequest {
   const ip = resources.find(({ id, follows = id, ip: own }) => follows === name && own !== undefined)?.ip;
-  const settings: Settings = {
-    ...noSettings,
-    ...programSettings(name, service?.program ?? 'unit', release),
-    addresses: ip === undefined ? [] : [{ ip, prefix: 24 }],
-    isStateless: kind === 'clone',
-    needs: service?.needs ?? [],
-    startTimeoutMs: (warmUpMs ?? 0) + START_TIMEOUT_MS,
-    ...(service?.dataNode !== undefined && { hasLocalData: true, dataNode: machineName(service.dataNode) }),
-    ...(name === volumeIds.name && defined({ fastFailoverMs })),
+  return newRequest(name, {
+    ...programOptions(name, service?.program ?? 'unit', release),
+    ...(ip !== undefined && { ip: [`${ip}/24`] }),
+    ...(kind === 'clone' && { stateless: true }),
+    ...(service?.needs !== undefined && service.needs.length > 0 && { needs: service.needs }),
+    'start-timeout': formatDuration((warmUpMs ?? 0) + START_TIMEOUT_MS),
+    ...(service?.dataNode !== undefined && { 'local-data': true, 'data-from': machineName(service.dataNode) }),
+    ...(name === volumeIds.name && fastFailoverMs !== undefined && { 'fast-failover': formatDuration(fastFailoverMs) }),
     ...defined({ check: warmUpMs === undefined ? undefined : `http://localhost:${servicePort}/warm-up/${warmUpMs}` }),
-  };
-  return { name, settings, named: new Set(Object.keys(settings) as (keyof Settings)[]) };
+  });
 }
 
 /** The programs are installed on all these nodes. `isInUse` says where they are enabled and running outside the cluster. */
 export function surveyedPrograms(
-  { settings }: ServiceRequest,
+  { definition }: ServiceRequest,
   nodes: readonly string[],
   isInUse: (node: string) => boolean = () => false,
 ): readonly SurveyedProgram[] {
@@ -60,7 +55,7 @@ export function surveyedPrograms(
     networks: [],
   });
   const surveys = nodes.map((node) => ({ node, isBusy: false, listeners: [], installation: installationOn(node) }));
-  return settings.programs.map((program) => ({ program, nodes: surveys }));
+  return programsOf(definition).map((program) => ({ program, nodes: surveys }));
 }
 
 export function withService(
@@ -69,5 +64,5 @@ export function withService(
   resource: ResourceSettings,
 ): Configuration {
   const request = additionRequest(settings, resource);
-  return withNewService(before, request, surveyedPrograms(request, [])).configuration;
+  return withNewService(before, request, surveyedPrograms(request, []));
 }

@@ -4,11 +4,13 @@ import type { Present } from '@systole/diagnostics/decision/plan';
 import type { DrivenClaim } from '@systole/procedures/driven-record';
 import type { Observation } from '@systole/procedures/host';
 import { refused } from '@systole/procedures/run';
-import { planAddition, whereItRan, withNewService } from '@systole/services/definition/addition';
+import { planAddition, whereItRan } from '@systole/services/definition/addition';
+import { withNewService } from '@systole/services/definition/apply';
 import { planChange, stagesOf, startupOf } from '@systole/services/definition/change-plan';
+import { targetOf } from '@systole/services/definition/programs';
 import { planRemoval } from '@systole/services/definition/removal';
-import type { ServiceRequest } from '@systole/services/definition/request';
-import { readSettings, targetOf, unitsOf } from '@systole/services/definition/settings';
+import { partialRequest } from '@systole/services/definition/request';
+import { definitionOf } from '@systole/services/definition/stored';
 import { nodesWithData, outsideCopies } from '@systole/services/definition/unit-installation';
 import { serviceNamed } from '@systole/services/parts';
 import { deployClaim, planRoll } from '@systole/services/steps/begin-deploy';
@@ -16,7 +18,7 @@ import { copyStates } from '@systole/services/volume/copies';
 import { setupOf } from '@systole/services/volume/plan';
 import { releaseOf } from '@systole/services/volume/release';
 import { planReplacement, replacedCopy } from '@systole/services/volume/replacement';
-import { additionRequest, programSettings, surveyedPrograms } from '../configuration/service-configuration.ts';
+import { additionRequest, programOptions, surveyedPrograms } from '../configuration/service-configuration.ts';
 import { spareDisk, storageOn, volumePlanFor } from '../configuration/volume-configuration.ts';
 import type { ServiceCommand, VolumeCommand } from '../plan/operator-command.ts';
 import { commandLineOf, serviceOf } from '../plan/services.ts';
@@ -80,32 +82,28 @@ function addition(context: Context): Planned {
   const resource = cluster.resources.find(({ id }) => id === name);
   if (resource?.service === undefined) throw refused(`the plan has no service ${name}`);
   const request = additionRequest(cluster, resource, release);
-  const { settings } = request;
+  const { definition } = request;
   const programs = surveyedPrograms(request, onlineNodes(context), isInUse);
-  const { configuration } = withNewService(cib.configuration, request, programs);
-  const outside = programs.flatMap(({ program, nodes }) => outsideCopies(targetOf(name, settings, program), nodes));
+  const configuration = withNewService(cib.configuration, request, programs);
+  const outside = programs.flatMap(({ program, nodes }) => outsideCopies(targetOf(name, definition, program), nodes));
   if (cluster.volume !== undefined && name === volumeIds.name) {
-    const plan = volumePlanFor(unitsOf(settings));
+    const plan = volumePlanFor(definition.units ?? []);
     needDataNodes(context);
     return { kind: 'service-replicate', node: plan.source.node, input: setupOf(cib, configuration, plan, outside) };
   }
-  const homes = settings.isStateless ? [] : nodesWithData(name, outside, false);
+  const homes = definition.stateless ? [] : nodesWithData(name, outside, false);
   const input = planAddition(cib, whereItRan(configuration, name, homes, status), name, outside);
   return { kind: 'service-add', input };
 }
 
 function change(context: Context, needs: readonly string[] | undefined): Planned {
   const { name, cib, present, release } = context;
-  const current = readSettings(cib.configuration, serviceNamed(cib.configuration, name));
-  const isUnit = unitsOf(current).length > 0;
-  const request: ServiceRequest = {
-    name,
-    settings: {
-      ...current,
-      ...(needs === undefined ? programSettings(name, isUnit ? 'unit' : 'command', release) : { needs }),
-    },
-    named: new Set([needs === undefined ? (isUnit ? 'programs' : 'environment') : 'needs'] as const),
-  };
+  const current = definitionOf(cib.configuration, name);
+  const program = programOptions(name, current.units === undefined ? 'command' : 'unit', release);
+  const request =
+    needs?.length === 0
+      ? partialRequest(name, current, {}, [{ key: 'needs' }])
+      : partialRequest(name, current, needs === undefined ? program : { needs });
   const programs = surveyedPrograms(request, onlineNodes(context));
   const stages = stagesOf(cib.configuration, request, programs);
   if (diff(cib, { ...cib, configuration: stages.final }).edits.length === 0) throw refused('nothing to change');
@@ -133,7 +131,7 @@ function needDataNodes(context: Context): void {
 function replication(context: Context): Planned {
   const { name, cib } = context;
   const { configuration } = cib;
-  const plan = volumePlanFor(unitsOf(readSettings(configuration, serviceNamed(configuration, name))));
+  const plan = volumePlanFor(definitionOf(configuration, name).units ?? []);
   needDataNodes(context);
   const elsewhere = activeNodes(context).find((node) => node !== plan.source.node);
   if (elsewhere !== undefined)

@@ -6,7 +6,8 @@ import type { StatusReport } from '@systole/api';
 import { type Configuration, dataNodeOf, servicesOfConfiguration } from '@systole/cib';
 import { indented, listed, sh, SystoleError } from '@systole/kernel';
 import { assign, edited } from '@systole/services/definition/draft-edits';
-import { readSettings, targetOf } from '@systole/services/definition/settings';
+import { programsOf, targetOf } from '@systole/services/definition/programs';
+import { definitionOf } from '@systole/services/definition/stored';
 import type { Context } from '../../shell/context.ts';
 import { survey } from '../../shell/survey.ts';
 
@@ -30,10 +31,10 @@ export async function misplacedServices(
     const { name: service, ids } = parts;
     const home = dataNodeOf(configuration, service);
     if (home === undefined || resources.some(({ id, nodes }) => ids.includes(id) && nodes.length > 0)) continue;
-    const settings = readSettings(configuration, parts);
+    const definition = definitionOf(configuration, parts.name);
     const holders = new Set<string>();
-    for (const program of settings.programs) {
-      const { nodes } = await survey(context, { ...targetOf(service, settings, program), isFull: true });
+    for (const program of programsOf(definition)) {
+      const { nodes } = await survey(context, { ...targetOf(service, definition, program), isFull: true });
       for (const { node, installation } of nodes) if (installation?.hasStoredData === true) holders.add(node);
     }
     if (holders.size > 0 && !holders.has(home)) found.push({ service, ids, home, holders: [...holders] });

@@ -1,15 +1,16 @@
-/** `systole service add`: checks the nodes, creates a service from a recipe, and rolls back if it does not start. */
+/** `systole service add`: checks the nodes, creates a service, and rolls back if it does not start. */
 import { mustRunOnce, proceduresIn, recoveryClass, resourceIdOf, serviceOf } from '@systole/cib';
 import { indented, sh, SystoleError } from '@systole/kernel';
 import { progressOf } from '@systole/procedures/driven-record';
 import { refused } from '@systole/procedures/run';
-import { isDefinedAs, planAddition, whereItRan, withNewService } from '@systole/services/definition/addition';
+import { addedText, isDefinedAs, planAddition, whereItRan } from '@systole/services/definition/addition';
 import { describeSteps } from '@systole/services/definition/announcement';
+import { withNewService } from '@systole/services/definition/apply';
 import { withFirstDataNode } from '@systole/services/definition/data-choice';
 import { surveyedNodes } from '@systole/services/definition/objections';
 import { refuseDuplicates } from '@systole/services/definition/preflight';
+import { targetOf } from '@systole/services/definition/programs';
 import type { ServiceRequest } from '@systole/services/definition/request';
-import { targetOf } from '@systole/services/definition/settings';
 import { nodesWithData, outsideCopies } from '@systole/services/definition/unit-installation';
 import { serviceNamed } from '@systole/services/parts';
 import { labelOf } from '@systole/services/steps/copies-outside';
@@ -27,27 +28,27 @@ import { announcing, commandLine, inTurn, runService, type Turn } from './proced
 import { announce, needSuccess } from './report.ts';
 import { readNewService } from './request.ts';
 import { needSameProtection } from './volume-protection.ts';
+import type { Outcome } from './volume-set.ts';
 import { needSameVolume, planVolume } from './volume-setup.ts';
 
 const explainEveryMs = 5000;
 
 export async function add(context: Context, args: readonly string[]): Promise<void> {
-  const requested = readNewService(args);
-  await inTurn(context, requested.storage === undefined ? 'service-add' : 'service-replicate', requested.name, (turn) =>
-    addService(context, turn, requested, args),
-  );
+  const { facts, text } = await addService(context, readNewService(args), commandLine('add', args));
+  context.answer(facts, text);
 }
 
-async function addService(
-  context: Context,
-  turn: Turn,
-  requested: ServiceRequest,
-  args: readonly string[],
-): Promise<void> {
+/** @param command The command line for the history. */
+export const addService = (context: Context, request: ServiceRequest, command: string): Promise<Outcome> =>
+  inTurn(context, request.storage === undefined ? 'service-add' : 'service-replicate', request.name, (turn) =>
+    addInTurn(context, turn, request, command),
+  );
+
+async function addInTurn(context: Context, turn: Turn, requested: ServiceRequest, command: string): Promise<Outcome> {
   const cib = await liveCib(context);
   if (cib.header.hasQuorum !== true) throw new SystoleError('noQuorum', '"service add" requires quorum');
   const { request: given, surveys: everywhere } = await surveyNodes(context, requested, cib.configuration);
-  const { name, settings } = given;
+  const { name, definition } = given;
   if (isDefinedAs(cib.configuration, given, everywhere.programs)) {
     const { volume } = serviceNamed(cib.configuration, name);
     if (given.storage !== undefined) {
@@ -58,49 +59,49 @@ async function addService(
       await needSameVolume(context, volume, given.storage);
       needSameProtection(name, volume, given.protection);
     }
-    if (!settings.isStateless && !mustRunOnce(recoveryClass(cib.configuration, name)))
+    if (!definition.stateless && !mustRunOnce(recoveryClass(cib.configuration, name)))
       context.remark(
         `warning: ${name} has or inherits allow-duplicates=true, so it can run twice; to prevent that, run: ${sh`systole resource meta ${name} set allow-duplicates false`}`,
       );
-    return context.answer(
-      { service: name, changed: false },
-      `${name} already exists with these settings; nothing to change`,
-    );
+    return {
+      facts: { service: name, changed: false },
+      text: `${name} already exists with these settings; nothing to change`,
+    };
   }
-  refuseDuplicates(cib.configuration, given);
+  refuseDuplicates(cib.configuration, definition);
   const chosen = await withDataChoice(context, given, everywhere);
   const request = withFirstDataNode(chosen, everywhere.programs, await context.client.status());
-  const { dataNode } = request.settings;
+  const dataNode = request.definition['local-data'] && request.definition['data-from'];
   if (dataNode !== undefined) await needDataNodes(context, name);
   const plan =
     request.storage && (await planVolume(context, cib.configuration, [request, request.storage], everywhere));
   const copies = plan?.volume.copies ?? (dataNode === undefined ? undefined : [{ node: dataNode }]);
   const surveys = copies === undefined ? everywhere : onDataNodes(everywhere, { copies });
-  const { configuration, text } = withNewService(cib.configuration, request, surveys.programs);
+  const configuration = withNewService(cib.configuration, request, surveys.programs);
+  const text = addedText(cib.configuration, configuration);
   const final = plan === undefined ? configuration : withVolume(configuration, plan.volume, plan.source.node);
   await checkService(context, request, surveys, [cib, { ...cib, configuration: final }]);
 
   const outside = everywhere.programs.flatMap(({ program, nodes }) =>
-    outsideCopies(targetOf(name, settings, program), nodes),
+    outsideCopies(targetOf(name, definition, program), nodes),
   );
   const homes =
-    settings.isStateless || copies !== undefined ? [] : nodesWithData(name, outside, context.options.isForced);
+    definition.stateless || copies !== undefined ? [] : nodesWithData(name, outside, context.options.isForced);
   const steps = describeSteps({
-    settings: request.settings,
+    definition: request.definition,
     nodes: surveyedNodes(surveys),
     outside,
     volumeSteps: plan?.steps,
   });
   const all = (key: 'running' | 'enabled'): readonly string[] => [...new Set(outside.flatMap((one) => one[key]))];
   if (context.options.isDryRun)
-    return context.answer(
-      { service: name, changed: true, text, stops: all('running'), disables: all('enabled') },
-      `The command would:${indented(steps)}\nIt would add this configuration:${indented(text.split('\n'))}`,
-    );
+    return {
+      facts: { service: name, changed: true, text, stops: all('running'), disables: all('enabled') },
+      text: `The command would:${indented(steps)}\nIt would add this configuration:${indented(text.split('\n'))}`,
+    };
   announce(context, `The command will:${indented(steps)}`);
   const status = await context.client.status();
   const input = planAddition(cib, whereItRan(configuration, name, homes, status), name, outside);
-  const command = commandLine('add', args);
   const claim = { kind: 'service-add', node: status.node, command, input };
   const withData = plan && {
     kind: 'service-replicate',
@@ -120,14 +121,14 @@ async function addService(
     restored: restored.join(''),
   });
   const row = serviceRow(serviceNamed((await context.client.cib()).configuration, name), await context.client.status());
-  context.answer(
-    { ...row, changed: true, text },
-    `${describeService(row)}${plan === undefined ? '' : `\n${describeVolume(plan)}`}`,
-  );
+  return {
+    facts: { ...row, changed: true, text },
+    text: `${describeService(row)}${plan === undefined ? '' : `\n${describeVolume(plan)}`}`,
+  };
 }
 
 /** Reports why the health check of a service that is still starting does not pass. */
-function explainingTheWait(context: Context, { name, settings: { check } }: ServiceRequest, ids: readonly string[]) {
+function explainingTheWait(context: Context, { name, definition: { check } }: ServiceRequest, ids: readonly string[]) {
   let [explainedAt, explained] = [performance.now(), ''];
   const explain = async (url: string): Promise<void> => {
     const status = await context.client.status();

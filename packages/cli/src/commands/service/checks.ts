@@ -4,6 +4,7 @@ import { indented } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { type Existing, nodesToFence, objectionsTo, stopLimitRemark } from '@systole/services/definition/objections';
 import type { Surveys } from '@systole/services/definition/preflight';
+import { programKeys } from '@systole/services/definition/programs';
 import type { ServiceRequest } from '@systole/services/definition/request';
 import { admitLocally, overrideOf, printWarnings } from '../../shell/admission.ts';
 import type { Context } from '../../shell/context.ts';
@@ -17,7 +18,7 @@ export async function checkService(
   [before, after]: readonly [Cib, Cib],
   existing?: Existing,
 ): Promise<void> {
-  const { name, settings, named } = request;
+  const { name, definition, named } = request;
   const fencing = await fencingProblem(context, nodesToFence(request, surveys, before.configuration, existing));
   const { problems, warnings } = objectionsTo(
     request,
@@ -31,7 +32,7 @@ export async function checkService(
       problems,
     });
   for (const text of [...problems, ...warnings]) context.remark(`warning: ${text}`);
-  if (existing === undefined || named.has('stopTimeoutMs')) {
+  if (existing === undefined || named.has('stop-timeout')) {
     const remark = stopLimitRemark(request, after.configuration, await context.client.status());
     if (remark !== undefined) context.remark(remark);
   }
@@ -39,7 +40,10 @@ export async function checkService(
   printWarnings(context, await admitLocally(before, after, overrideOf(context)));
   // The preview would judge a hot standby in the middle of its roll, when only some instances have the new programs.
   // It would also judge a new volume before its first synchronization.
-  if (request.storage === undefined && (existing === undefined || !settings.isStateless || !named.has('programs')))
+  if (
+    request.storage === undefined &&
+    (existing === undefined || !definition.stateless || !programKeys.some((key) => named.has(key)))
+  )
     await warnOfRiskyChange(context, before, after);
 }
 

@@ -1,9 +1,9 @@
 /** Makes the operator say where a service that runs on one node at a time keeps its data. What the nodes find is only a suggestion. */
 import { formatBytes, printable, sh } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
+import { declaredStorage } from '@systole/services/definition/effects';
 import type { Surveys } from '@systole/services/definition/preflight';
 import type { ServiceRequest } from '@systole/services/definition/request';
-import { declaredStorage } from '@systole/services/definition/settings';
 import { isAnonymousVolume } from '@systole/services/state/service-data';
 import { foundDirectories } from '@systole/services/volume/setup-choice';
 import type { Context } from '../../shell/context.ts';
@@ -11,9 +11,9 @@ import { anyProgram, survey } from '../../shell/survey.ts';
 import { surveyStorage } from './volume-survey.ts';
 
 const declarations = [
-  ['local-data', 'hasLocalData', 'it stays on one node; the service runs only there, and waits if that node is down'],
-  ['shared-data', 'hasSharedData', 'it is on storage that every node reaches, such as NFS'],
-  ['no-data', 'hasNoData', 'the service needs none of its local files after a failover'],
+  ['local-data', 'it stays on one node; the service runs only there, and waits if that node is down'],
+  ['shared-data', 'it is on storage that every node reaches, such as NFS'],
+  ['no-data', 'the service needs none of its local files after a failover'],
 ] as const;
 
 const listOf = (rows: readonly (readonly [string, string])[]): string =>
@@ -43,8 +43,8 @@ export async function withDataChoice(
   surveys: Surveys,
 ): Promise<ServiceRequest> {
   const { terminal, options } = context;
-  const { name, settings, storage, named } = request;
-  if (settings.isStateless || storage !== undefined || declaredStorage(settings) !== undefined) return request;
+  const { name, definition, storage, named } = request;
+  if (definition.stateless || storage !== undefined || declaredStorage(definition) !== undefined) return request;
   const directories = [...new Set(foundDirectories(surveys))];
   const found = printable(
     directories.length === 0
@@ -56,7 +56,7 @@ export async function withDataChoice(
     `${name} was not added: specify where it keeps its data. ${found} Repeat the command with one of:` +
       `\n  ${replication}${listOf([
         ['', 'it is replicated between two nodes'],
-        ...declarations.map(([option, , meaning]) => [`--${option}`, meaning] as const),
+        ...declarations.map(([option, meaning]) => [`--${option}`, meaning] as const),
       ])}`,
     { directories },
   );
@@ -65,7 +65,7 @@ export async function withDataChoice(
   const disk = canReplicate ? await spareDisk(context, name) : undefined;
   const answers: (readonly [string, string])[] = [
     ['cancel', `change nothing. To replicate the data, repeat the command with ${replication}`],
-    ...declarations.map(([option, , meaning]) => [option, meaning] as const),
+    ...declarations,
   ];
   if (disk !== undefined)
     answers.push([
@@ -78,9 +78,9 @@ export async function withDataChoice(
   );
   if (answer === 'replicate' && disk !== undefined)
     return { ...request, storage: { directories, disks: [{ path: disk.path }] } };
-  const [, flag] = declarations.find(([option]) => option === answer) ?? [];
+  const [flag] = declarations.find(([option]) => option === answer) ?? [];
   if (flag === undefined) throw refusal;
-  return { ...request, settings: { ...settings, [flag]: true }, named: new Set([...named, flag]) };
+  return { ...request, definition: { ...definition, [flag]: true }, named: new Set([...named, flag]) };
 }
 
 /** The policy engine of feature set 15 would start the service on any node. Its surveys lack a field. @throws SystoleError `refused` */

@@ -3,9 +3,10 @@ import type { ServiceSurveyRequest } from '@systole/api';
 import { type Configuration, servicesOfConfiguration } from '@systole/cib';
 import type { Program } from '@systole/diagnostics/findings/programs';
 import { defined } from '@systole/kernel';
+import type { Definition } from '@systole/services/definition/options';
 import type { SurveyedNode, Surveys } from '@systole/services/definition/preflight';
-import { isSameIp, type ServiceRequest } from '@systole/services/definition/request';
-import { type Settings, targetOf } from '@systole/services/definition/settings';
+import { ipsOf, isSameIp, programsOf, targetOf, withPrograms } from '@systole/services/definition/programs';
+import type { ServiceRequest } from '@systole/services/definition/request';
 import { aliasedUnit } from '@systole/services/definition/unit-installation';
 import type { Context } from '../../shell/context.ts';
 import { anyProgram, survey } from '../../shell/survey.ts';
@@ -14,17 +15,18 @@ import { announce } from './report.ts';
 /**
  * Surveys each program, and each address that the request names. Returns the request with the real names of its units.
  *
- * @param current The settings of the service, if it exists.
+ * @param current The definition of the service, if it exists.
  */
 export async function surveyNodes(
   context: Context,
   request: ServiceRequest,
   configuration: Configuration,
-  current?: Settings,
+  current?: Definition,
 ): Promise<{ readonly request: ServiceRequest; readonly surveys: Surveys }> {
-  const { name, settings, named } = request;
+  const { name, definition, named } = request;
+  const wanted = programsOf(definition);
   const { volume } = servicesOfConfiguration(configuration).find((one) => one.name === name) ?? {};
-  const home = current === undefined ? undefined : settings.dataNode;
+  const home = current === undefined ? undefined : definition['data-from'];
   const canRun = (member: string): boolean =>
     volume?.copies.some(({ node }) => node === member) ?? (home === undefined || member === home);
   const members = (await context.client.status()).nodes.filter((one) => one.kind === 'member' && canRun(one.name));
@@ -42,14 +44,14 @@ export async function surveyNodes(
     }
     return nodes;
   };
-  const isNew = (ip: string): boolean => current?.addresses.some((one) => isSameIp(one.ip, ip)) !== true;
-  const ips = settings.addresses.map(({ ip }) => ip).filter((ip) => isNew(ip) || named.has('nic'));
+  const isNew = (ip: string): boolean => current?.ip?.some((one) => isSameIp(one, ip)) !== true;
+  const ips = ipsOf(definition).filter((ip) => isNew(ip) || named.has('nic'));
   const programs: Surveys['programs'][number][] = [];
-  for (const [index, given] of settings.programs.entries()) {
+  for (const [index, given] of wanted.entries()) {
     // The check of an existing service may be meant for its new settings.
-    const url = current === undefined && index === settings.programs.length - 1 ? settings.check : undefined;
+    const url = current === undefined && index === wanted.length - 1 ? definition.check : undefined;
     const about = (program: Program) =>
-      ask({ ...targetOf(name, settings, program), ...defined({ address: ips[index], url }) });
+      ask({ ...targetOf(name, definition, program), ...defined({ address: ips[index], url }) });
     const nodes = await about(given);
     const unit = given.kind === 'unit' ? aliasedUnit(given.value, nodes, configuration) : undefined;
     if (unit !== undefined)
@@ -67,7 +69,13 @@ export async function surveyNodes(
       nodes: programs[index]?.nodes ?? (await ask({ name, ...anyProgram, address: ip })),
     });
   return {
-    request: { ...request, settings: { ...settings, programs: programs.map(({ program }) => program) } },
+    request: {
+      ...request,
+      definition: withPrograms(
+        definition,
+        programs.map(({ program }) => program),
+      ),
+    },
     surveys: { programs, addresses, unchecked: [...unchecked] },
   };
 }

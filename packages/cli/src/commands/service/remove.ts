@@ -5,7 +5,8 @@ import { Draft } from '@systole/language/draft/draft';
 import { progressOf } from '@systole/procedures/driven-record';
 import { stepOrigin } from '@systole/procedures/driven/driver';
 import { needNoDependents, planRemoval, withStopped } from '@systole/services/definition/removal';
-import { readSettings } from '@systole/services/definition/settings';
+import { programsOf } from '@systole/services/definition/programs';
+import { definitionOf } from '@systole/services/definition/stored';
 import { serviceNamed } from '@systole/services/parts';
 import { kinds } from '@systole/services/steps/kinds';
 import { removeService } from '@systole/services/steps/steps';
@@ -64,7 +65,7 @@ export async function remove(context: Context, name: string): Promise<void> {
     const progress = await runService(context, turn, claim, volume && { progress: announcing(context) });
     await needSuccess(context, name, progress, { verb: 'removed' });
     for (const remark of rest.remarks) context.remark(remark);
-    const units = readSettings(cib.configuration, service).programs.filter((program) => program.kind === 'unit');
+    const units = programsOf(definitionOf(cib.configuration, name)).filter((program) => program.kind === 'unit');
     for (const { value } of units)
       context.remark(
         `note: ${value} stays disabled if "service add" disabled it; to run it outside the cluster: ${sh`systemctl enable --now ${value}`}`,

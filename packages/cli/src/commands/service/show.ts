@@ -1,16 +1,14 @@
-/** `systole service show`: the settings of one service, under the names of their options. */
+/** `systole service show`: the options of one service, its defaults and its manual edits. */
 import type { ServiceClients, ServiceData } from '@systole/api';
 import type { Configuration, ServiceParts } from '@systole/cib';
 import { defined } from '@systole/kernel';
-import {
-  formatAddress,
-  layoutOf,
-  metaOf,
-  optionsOf,
-  readSettings,
-  type Settings,
-  withoutSecretSettings,
-} from '@systole/services/definition/settings';
+import { readOptions } from '@systole/services/definition/adoption';
+import { shownWords, withoutSecrets, wordsOf } from '@systole/services/definition/differences';
+import { layoutOf, metaOf } from '@systole/services/definition/layout';
+import { manualEdits } from '@systole/services/definition/manual-edits';
+import { type Definition, flagOf, keysOf, mapOptions } from '@systole/services/definition/options';
+import { programKeys, programsOf } from '@systole/services/definition/programs';
+import { loadService } from '@systole/services/definition/stored';
 import { serviceNamed } from '@systole/services/parts';
 import { declarationAdvice, isUnknown } from '@systole/services/state/service-data';
 import { table } from '../../render/table.ts';
@@ -39,37 +37,38 @@ function clientRows(clients: ServiceClients | undefined): Rows {
 }
 
 /** What the standby checks leave out. */
-function comparisonRows(configuration: Configuration, service: ServiceParts, { standbyFiles }: Settings): Rows {
+function comparisonRows(configuration: Configuration, service: ServiceParts, live: Definition): Rows {
   const { own, containers } = layoutOf(configuration, service);
-  if (standbyFiles === undefined) return own.length === 0 ? [] : [['not compared', 'all files; see --standby-files']];
+  if (live['standby-files']?.length === 0) return [['not compared', 'all files; see --standby-files']];
   const excluded = new Set([...own, ...containers].flatMap((one) => metaOf(one, 'standby-files-exclude') ?? []));
   return excluded.size === 0 ? [] : [['not compared', `${[...excluded].join(' ')} (standby-files-exclude)`]];
 }
+
+/** The programs come first, in the order in which they start. */
+const optionRows = (definition: Definition, suffix = ''): Rows => [
+  ...programsOf(withoutSecrets(definition)).map(({ kind, value }) => [kind, value]),
+  ...keysOf(definition)
+    .filter((key) => !programKeys.some((one) => one === key))
+    .flatMap((key) => shownWords(definition, key).map((word) => [flagOf(key), word + suffix])),
+];
 
 export async function show(context: Context, name: string): Promise<void> {
   const { configuration, status } = await context.client.cib();
   const lastOutcome = status.outcomes?.find((one) => one.service === name);
   const service = serviceNamed(configuration, name);
-  const settings = withoutSecretSettings(readSettings(configuration, service));
-  const { programs, addresses, isForking = false, ...rest } = settings;
+  const [loaded, live] = [loadService(configuration, service), readOptions(configuration, service)];
+  const { current } = loaded;
+  const defaults = mapOptions((key) =>
+    current[key] === undefined && wordsOf(live, key)[0] !== '' ? live[key] : undefined,
+  );
+  const edits = manualEdits(configuration, service, loaded);
   const { data, clients, failover } = (await context.client.status()).services?.find((one) => one.name === name) ?? {};
   const { directories = [], copies = [], sizeMib, port, encrypt = false, strict = false } = service.volume ?? {};
-  const ofVolume = [
-    ...directories.map((path) => ['data', path]),
-    ...copies.map(({ node, disk }) => ['disk', `${node}=${disk}`]),
-    ...(service.volume === undefined
-      ? []
-      : [
-          ['encrypt', encrypt ? 'yes' : 'no'],
-          ['strict', strict ? 'yes' : 'no'],
-        ]),
-  ];
   const facts = {
     service: name,
-    programs: programs.map(({ kind, value }) => ({ [kind]: value })),
-    addresses: addresses.map(formatAddress),
-    ...defined(rest),
-    isForking,
+    definition: withoutSecrets(current),
+    defaults: withoutSecrets(defaults),
+    manualEdits: edits,
     ...(service.volume !== undefined && {
       volume: { directories, disks: copies.map(({ node, disk }) => ({ node, disk })), sizeMib, port, encrypt, strict },
     }),
@@ -78,9 +77,10 @@ export async function show(context: Context, name: string): Promise<void> {
   };
   const rows = [
     ['service', name],
-    ...optionsOf(settings),
-    ...comparisonRows(configuration, service, settings),
-    ...ofVolume,
+    ...optionRows(current),
+    ...optionRows(defaults, ' (default)'),
+    ...comparisonRows(configuration, service, live),
+    ...edits.map((text) => ['manual edit', text]),
     ...storageRows(service, data),
     ...clientRows(clients),
     ...outcomeRows(lastOutcome),

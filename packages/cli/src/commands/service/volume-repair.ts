@@ -5,7 +5,7 @@ import { clusterOption, soleCopySince } from '@systole/cib';
 import { indented, sh, SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { startupOf } from '@systole/services/definition/change-plan';
-import { targetOf } from '@systole/services/definition/settings';
+import { programsOf, targetOf } from '@systole/services/definition/programs';
 import { needVolume, serviceNamed } from '@systole/services/parts';
 import type { CopyReplacement } from '@systole/services/steps/volume-replacement';
 import { copyStates, pairOf, promotionObstacle } from '@systole/services/volume/copies';
@@ -58,14 +58,14 @@ async function run(context: Context, turn: Turn, command: string, input: CopyRep
 async function prepare(context: Context, request: Replacement) {
   const [cib, status] = [await liveCib(context), await context.client.status()];
   const replaced = replacedCopy(cib.configuration, status, request);
-  const { name, from, to, device, volume, settings, old, keeper, isInService } = replaced;
+  const { name, from, to, device, volume, definition, old, keeper, isInService } = replaced;
   const found = await surveyStorage(context, name, { directories: volume.directories, disks: [device] }, [
     to,
     keeper.node,
   ]);
   const programs = await Promise.all(
-    (isInService ? [] : settings.programs).map(async (program) => {
-      const { nodes } = await survey(context, { ...targetOf(name, settings, program), isFull: true });
+    (isInService ? [] : programsOf(definition)).map(async (program) => {
+      const { nodes } = await survey(context, { ...targetOf(name, definition, program), isFull: true });
       return {
         program,
         nodes: nodes.flatMap(({ installation, ...rest }) =>

@@ -1,75 +1,13 @@
-/** Reads the options that say where the data of a service is. */
+/** Reads the disks and the directories of a volume. */
 import { resolve } from 'node:path';
-import type { VolumeProtection } from '@systole/cib';
-import { defined, sh } from '@systole/kernel';
+import { sh } from '@systole/kernel';
 import type { StorageRequest } from '@systole/services/definition/request';
-import type { Settings } from '@systole/services/definition/settings';
 import { isWithin } from '@systole/services/state/service-data';
 import { UsageError } from '../../shell/failure.ts';
-
-interface StorageOptions {
-  readonly data?: readonly string[];
-  readonly disk?: readonly string[];
-  readonly 'data-from'?: string;
-  readonly stateless?: boolean;
-  readonly 'no-data'?: boolean;
-  readonly 'local-data'?: boolean;
-  readonly 'shared-data'?: boolean;
-}
-
-const declarations = ['no-data', 'local-data', 'shared-data'] as const;
-
-const example = '  For example: --data /var/lib/wiki --disk /dev/vdb';
 
 export function readDevice(path: string): string {
   if (/^\/dev\/[\w#+.:=@/-]+$/.test(path)) return resolve(path);
   throw new UsageError(`expected a block device such as /dev/vdb, not "${path}"`);
-}
-
-/** One declaration replaces the others. @throws UsageError */
-export function declaredData(options: StorageOptions): Partial<Settings> {
-  const [first, second] = declarations.filter((option) => options[option] === true);
-  if (second !== undefined) throw new UsageError(`--${first} contradicts --${second}`);
-  if (first === undefined) return {};
-  return {
-    hasNoData: first === 'no-data',
-    hasLocalData: first === 'local-data',
-    hasSharedData: first === 'shared-data',
-    dataNode: options['data-from'],
-  };
-}
-
-/** @throws UsageError */
-export function readStorage(options: StorageOptions): StorageRequest | undefined {
-  const { data = [], disk = [], 'data-from': source } = options;
-  if (data.length + disk.length === 0 && (source === undefined || options['local-data'] === true)) return undefined;
-  if (data.length + disk.length === 0) throw new UsageError('--data-from requires --data or --local-data', example);
-  for (const option of ['stateless', ...declarations] as const)
-    if (options[option] === true) throw new UsageError(`--${option} contradicts --data and --disk`);
-  const disks = [...new Set(disk)].map((word) => {
-    const [, node, path = ''] = /^(?:([^/=]+)=)?(.*)$/s.exec(word) ?? [];
-    return { ...defined({ node }), path: readDevice(path) };
-  });
-  if (disks.length > 2 || new Set(disks.map(({ node }) => node)).size < disks.length)
-    throw new UsageError(
-      'a volume has one disk on each of two nodes. Specify --disk DEVICE, or --disk NODE=DEVICE for each of them',
-    );
-  if (data.length === 0)
-    throw new UsageError('--disk requires --data. To change a disk, see: systole service replace-disk --help', example);
-  return { directories: data, disks, ...defined({ source }) };
-}
-
-/** @throws UsageError */
-export function readProtection(
-  options: Partial<Record<`${'' | 'no-'}${keyof VolumeProtection}`, boolean>>,
-): VolumeProtection | undefined {
-  const choice = (option: keyof VolumeProtection): boolean | undefined => {
-    if (options[`no-${option}`] !== true) return options[option];
-    if (options[option] === true) throw new UsageError(`--${option} contradicts --no-${option}`);
-    return false;
-  };
-  const protection = defined({ strict: choice('strict'), encrypt: choice('encrypt') });
-  return Object.keys(protection).length === 0 ? undefined : protection;
 }
 
 /** A node cannot run, or be repaired, without these. */

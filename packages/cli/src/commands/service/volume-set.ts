@@ -7,9 +7,11 @@ import { stateOf } from '@systole/procedures/services';
 import { byText } from '@systole/services/by-text';
 import { startupOf } from '@systole/services/definition/change-plan';
 import { needSameDataNode } from '@systole/services/definition/data-choice';
+import type { Difference } from '@systole/services/definition/differences';
 import { assign } from '@systole/services/definition/draft-edits';
+import { withOptions } from '@systole/services/definition/options';
 import type { StorageRequest } from '@systole/services/definition/request';
-import { readSettings } from '@systole/services/definition/settings';
+import { definitionOf } from '@systole/services/definition/stored';
 import { needVolume, serviceNamed } from '@systole/services/parts';
 import { mib, sizeOf } from '@systole/services/volume/checks';
 import { withVolume } from '@systole/services/volume/definition';
@@ -20,7 +22,7 @@ import type { Context } from '../../shell/context.ts';
 import { checkService } from './checks.ts';
 import { describeService, serviceRow } from './list.ts';
 import { surveyNodes } from './nodes.ts';
-import { announcing, commandLine, runService, type Turn } from './procedure.ts';
+import { announcing, runService, type Turn } from './procedure.ts';
 import { announce, needFulfilled, needSuccess } from './report.ts';
 import { needNoProblems, needSameVolume, planVolume } from './volume-setup.ts';
 import { attachedDisks } from './volume-survey.ts';
@@ -28,7 +30,12 @@ import { attachedDisks } from './volume-survey.ts';
 const growTimeoutMs = 120_000;
 
 export interface Outcome {
-  readonly facts: { readonly changed: boolean };
+  /** The answer with `--json`. */
+  readonly facts: {
+    readonly changed: boolean;
+    readonly changes?: readonly Difference[];
+    readonly [field: string]: unknown;
+  };
   readonly text: string;
 }
 
@@ -37,7 +44,7 @@ export async function replicate(
   turn: Turn,
   name: string,
   [asked, protection]: readonly [StorageRequest, VolumeProtection | undefined],
-  args: readonly string[],
+  command: string,
 ): Promise<Outcome> {
   const cib = await liveCib(context);
   const { configuration } = cib;
@@ -51,12 +58,12 @@ export async function replicate(
   }
   if (service.isCloned)
     throw refused(`${name} runs on several nodes at the same time, but only one node can mount a volume`);
-  const settings = readSettings(configuration, service);
+  const current = definitionOf(configuration, name);
   const { request, surveys } = await surveyNodes(
     context,
-    { name, settings: { ...settings, dataNode: undefined }, named: new Set(), ...defined({ protection }) },
+    { name, definition: withOptions(current, {}, ['data-from']), named: new Set(), ...defined({ protection }) },
     configuration,
-    settings,
+    current,
   );
   const status = await context.client.status();
   const rows = status.resources.filter(({ id }) => service.ids.includes(resourceIdOf(id)));
@@ -76,7 +83,7 @@ export async function replicate(
   const claim = {
     kind: 'service-replicate',
     node: plan.source.node,
-    command: commandLine('set', args),
+    command,
     input,
   };
   const progress = await runService(context, turn, claim, { progress: announcing(context) });

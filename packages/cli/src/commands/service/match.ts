@@ -1,0 +1,53 @@
+/** Makes a service match a whole definition, as a file has it. */
+import { servicesOfConfiguration } from '@systole/cib';
+import { type Difference, differences } from '@systole/services/definition/differences';
+import { type Definition, keysOf, serviceOptions, withOptions } from '@systole/services/definition/options';
+import { newRequest, wholeRequest } from '@systole/services/definition/request';
+import { definitionOf } from '@systole/services/definition/stored';
+import type { Context } from '../../shell/context.ts';
+import { addService } from './add.ts';
+import type { Change } from './request.ts';
+import { changeService } from './set.ts';
+
+export interface Match {
+  /** In a dry run, what it would be. */
+  readonly action: 'added' | 'changed' | 'unchanged';
+  readonly differences: readonly Difference[];
+  /** The answer of `service add` or `service set`. */
+  readonly text: string;
+}
+
+/**
+ * Adds or changes the service, with the checks and the rollback of the commands. It prints their progress, but not their answer.
+ *
+ * @param definition From `parseDefinition`.
+ * @param command The command line for the history.
+ */
+export async function matchDefinition(
+  context: Context,
+  name: string,
+  definition: Definition,
+  command: string,
+): Promise<Match> {
+  const { configuration } = await context.client.cib();
+  if (!servicesOfConfiguration(configuration).some((one) => one.name === name)) {
+    const { facts, text } = await addService(context, newRequest(name, definition), command);
+    return {
+      action: facts.changed ? 'added' : 'unchanged',
+      differences: facts.changed ? differences({}, definition) : [],
+      text,
+    };
+  }
+  const change: Change = { name, requestFor: (service) => wholeRequest(name, service, definition) };
+  const { facts, text } = await changeService(context, change, command);
+  if (!facts.changed) return { action: 'unchanged', differences: [], text };
+  // The steps of a volume report no differences. An existing one keeps its directories and disks, however they are spelled.
+  const current = definitionOf(configuration, name);
+  const keys = keysOf(definition).filter(
+    (key) =>
+      serviceOptions[key].isRecord &&
+      (current.data === undefined ? definition.data !== undefined : serviceOptions[key].kind === 'switch'),
+  );
+  const ofVolume = differences(current, withOptions(current, definition, keys));
+  return { action: 'changed', differences: [...ofVolume, ...(facts.changes ?? [])], text };
+}

@@ -1,0 +1,68 @@
+/** Lists what the resources of a service have, or lack, in comparison with its stored definition. */
+import {
+  type Configuration,
+  constraintPurpose,
+  maskValue,
+  namedResources,
+  type Resource,
+  resourcesWithin,
+  type ServiceParts,
+  unconditionalValues,
+} from '@systole/cib';
+import { describeDifference, differences } from './differences.ts';
+import { hasEffectOnValues } from './effects.ts';
+import { layoutOf } from './layout.ts';
+import { mapOptions } from './options.ts';
+import { resourcesOf } from './resources.ts';
+import type { LoadedService } from './stored.ts';
+
+/** Commands and the cluster itself write these. */
+const isState = (name: string): boolean =>
+  /^(?:systole-|target-role$|is-managed$|maintenance$|data-(?:node|mounts)$|restart-calls$)/.test(name);
+
+function settingsOf(resource: Resource | undefined): ReadonlyMap<string, string> {
+  const pairs = [resource?.parameters ?? [], resource?.meta ?? []].flatMap((sets) => [...unconditionalValues(sets)]);
+  const operations = (resource?.kind === 'primitive' ? resource.operations.list : []).flatMap((one) => {
+    const { name, role, interval, timeout, onFail } = one;
+    const values = Object.entries({ interval: interval === '0s' ? undefined : interval, timeout, 'on-fail': onFail });
+    return values.flatMap(([field, value]) =>
+      value === undefined ? [] : [[`op ${name} ${role === undefined ? '' : `${role} `}${field}`, value] as const],
+    );
+  });
+  return new Map([...pairs.filter(([name]) => !isState(name)), ...operations]);
+}
+
+/** One line for each edit, without secrets. A service without a stored definition has none. */
+export function manualEdits(
+  configuration: Configuration,
+  service: ServiceParts,
+  { stored, current, facts, isStored }: LoadedService,
+): readonly string[] {
+  if (!isStored) return [];
+  // An edit that an option can express is listed only as that option.
+  const plans = [current, mapOptions((key) => (hasEffectOnValues(key) ? stored : current)[key])].map((definition) => {
+    const { top, own, addresses } = resourcesOf(definition, facts);
+    return new Map([top, ...own, ...addresses].map((one) => [one.id, settingsOf(one)]));
+  });
+  const { top, own, addresses } = layoutOf(configuration, service);
+  const values = [...new Set([top, ...own, ...addresses])].flatMap((resource) => {
+    const [live, [planned, unedited]] = [settingsOf(resource), plans.map((plan) => plan.get(resource?.id ?? ''))];
+    return [...new Set([...live.keys(), ...(planned?.keys() ?? [])])].flatMap((name) => {
+      const [before, after] = [planned?.get(name), live.get(name)];
+      if (before === after || unedited?.get(name) === after) return [];
+      const shown = (value: string | undefined): string => (value === undefined ? '(none)' : maskValue(name, value));
+      return `${resource?.id} ${name}: ${shown(before)} → ${shown(after)}`;
+    });
+  });
+  const members = (top === undefined ? [] : resourcesWithin(top)).filter(
+    (one) => one.kind === 'primitive' && ![...own, ...addresses].includes(one),
+  );
+  const constraints = configuration.constraints.filter(
+    (one) => constraintPurpose(one) === undefined && namedResources(one).some((id) => service.ids.includes(id)),
+  );
+  return [
+    ...differences(stored, current).map(describeDifference),
+    ...values,
+    ...[...members, ...constraints].map(({ kind, id }) => `${kind} ${id} was added`),
+  ];
+}

@@ -1,0 +1,275 @@
+/**
+ * The options of a service. The shell's parser and help, `service show`, the stack file, the JSON Schema and the reference all derive
+ * from this table. A new option needs a row here, and an entry in `effects.ts`.
+ */
+
+export type OptionKind =
+  /** Present or absent. */
+  | 'flag'
+  /** True or false. The shell has `--NAME` and `--no-NAME`. */
+  | 'switch'
+  /** One line. */
+  | 'text'
+  /** An absolute path. */
+  | 'path'
+  /** The directory of a Compose project, for which its Compose file may stand. */
+  | 'project'
+  | 'duration'
+  | 'unit'
+  | 'service'
+  | 'address'
+  | 'disk'
+  | 'check'
+  /** A list that the shell takes as one value, separated by spaces. */
+  | 'words'
+  /** Values by name. The shell takes one `NAME=VALUE` at a time. */
+  | 'variables';
+
+export interface ServiceOption {
+  readonly kind: OptionKind;
+  readonly help: string;
+  /** For a switch: the help of `--no-NAME`. */
+  readonly helpIfOff?: string;
+  /** The name in the shell, if it differs from the key. `false` if the shell has no such option. */
+  readonly flag?: string | false;
+  /** The placeholder for the value in the shell's help. */
+  readonly value?: string;
+  /** The shell's option may be repeated. A file may have one value instead of a list. */
+  readonly isList?: true;
+  /** An empty value turns the default off. */
+  readonly mayBeEmpty?: true;
+  readonly choices?: readonly string[];
+  readonly minimumMs?: number;
+  /** The value may contain secrets. It is masked in output, and only the resource that uses it stores it. */
+  readonly isSecret?: true;
+  /** It describes the service's data, and procedures change it. Their records are therefore its only store. */
+  readonly isRecord?: true;
+  /** It has no effect without one of these options. */
+  readonly requires?: readonly string[];
+  readonly contradicts?: readonly string[];
+  /** A change restarts the programs, or only those that are commands. */
+  readonly restarts?: true | 'commands';
+  /** Why the option cannot be removed from a service, as an instruction. */
+  readonly insteadOfUnset?: string;
+}
+
+const ofCommands = { requires: ['commands'], restarts: true } as const;
+const timeout = { kind: 'duration', value: 'DURATION', minimumMs: 1000 } as const;
+const declareData = 'specify where the data is instead: --no-data, --shared-data, or --data with --disk';
+const stopReplicating =
+  'to stop replicating, run "systole service remove", which copies the data back, and add the service again';
+
+const table = {
+  units: {
+    kind: 'unit',
+    flag: 'unit',
+    value: 'UNIT',
+    isList: true,
+    restarts: true,
+    help: 'a systemd unit, such as nginx or report.timer',
+  },
+  commands: {
+    kind: 'text',
+    flag: 'command',
+    value: 'COMMAND',
+    isList: true,
+    isSecret: true,
+    restarts: true,
+    help: 'a shell command line that stays in the foreground',
+  },
+  'start-order': {
+    kind: 'words',
+    flag: false,
+    choices: ['unit', 'command'],
+    restarts: true,
+    help: 'the order in which units and commands start (default: units first). Each word stands for the next program of its kind, and the last one of a kind for all that remain',
+  },
+  compose: {
+    kind: 'project',
+    value: 'DIRECTORY',
+    contradicts: ['units', 'commands'],
+    restarts: true,
+    help: 'the directory of a Docker or Podman Compose project',
+  },
+  ip: {
+    kind: 'address',
+    value: 'IP[/PREFIX]',
+    isList: true,
+    restarts: true,
+    help: 'a floating IP address that clients connect to',
+  },
+  nic: {
+    kind: 'text',
+    value: 'INTERFACE',
+    requires: ['ip'],
+    restarts: true,
+    help: 'the network interface of the addresses (default: the one on the matching network)',
+  },
+  check: {
+    kind: 'check',
+    value: 'CHECK',
+    isSecret: true,
+    help: 'the health check: a URL such as http://localhost:8080/health or tcp://localhost:5432, or a command',
+  },
+  stateless: {
+    kind: 'flag',
+    contradicts: ['data'],
+    restarts: true,
+    help: 'declare that a second copy does no harm: the service runs on every node, and only the address moves',
+  },
+  data: {
+    kind: 'text',
+    value: 'DIRECTORY',
+    isList: true,
+    isRecord: true,
+    restarts: true,
+    insteadOfUnset: stopReplicating,
+    help: 'a directory or Compose volume to replicate between two nodes',
+  },
+  disk: {
+    kind: 'disk',
+    value: '[NODE=]DEVICE',
+    isList: true,
+    isRecord: true,
+    requires: ['data'],
+    insteadOfUnset: stopReplicating,
+    help: 'an unused block device for the replicated data: one for both nodes, or one for each',
+  },
+  'data-from': {
+    kind: 'text',
+    value: 'NODE',
+    isRecord: true,
+    requires: ['data', 'local-data'],
+    insteadOfUnset: declareData,
+    help: 'the node that has the replicated or local data, if several nodes have some',
+  },
+  encrypt: {
+    kind: 'switch',
+    isRecord: true,
+    requires: ['data'],
+    insteadOfUnset: 'use --no-encrypt instead of --unset encrypt',
+    help: 'encrypt the replication of the volume with IPsec (the default for a new volume)',
+    helpIfOff: 'declare that the network is trusted, so that replication need not be encrypted',
+  },
+  strict: {
+    kind: 'switch',
+    isRecord: true,
+    requires: ['data'],
+    insteadOfUnset: 'use --no-strict instead of --unset strict',
+    help: 'never write to the volume without its second copy: while that is unavailable, writes wait',
+    helpIfOff: 'continue with one copy if the other is lost (the default)',
+  },
+  'fast-failover': {
+    kind: 'duration',
+    value: 'DELAY',
+    minimumMs: 500,
+    help: 'with a replicated volume: kill the service on a node that is paused or cut off for this long (at least 500ms), and fail over without waiting for fencing',
+  },
+  'local-data': {
+    kind: 'flag',
+    contradicts: ['stateless', 'data', 'shared-data', 'no-data'],
+    insteadOfUnset: declareData,
+    help: "its data stays on one node's disk: the service runs only there, and waits if that node is down",
+  },
+  'shared-data': {
+    kind: 'flag',
+    contradicts: ['data', 'no-data'],
+    help: 'its data is on storage that every node reaches, such as NFS',
+  },
+  'no-data': { kind: 'flag', contradicts: ['data'], help: 'it needs none of its local files after a failover' },
+  needs: {
+    kind: 'service',
+    value: 'SERVICE',
+    isList: true,
+    help: 'another service that must be running before this one starts',
+  },
+  'check-timeout': {
+    ...timeout,
+    requires: ['check'],
+    help: 'time allowed for each attempt of the health check (default: 5s)',
+  },
+  'start-timeout': {
+    ...timeout,
+    help: "time allowed for a start, including the warm-up (default: the unit's, between 90s and 15min)",
+  },
+  'stop-timeout': {
+    ...timeout,
+    restarts: 'commands',
+    help: "time allowed for a graceful shutdown (default: the unit's, between 90s and 15min; 10s for a command)",
+  },
+  'standby-check': {
+    kind: 'text',
+    value: 'COMMAND',
+    mayBeEmpty: true,
+    isSecret: true,
+    help: 'a command that tests whether the service could start on a standby ("" for none)',
+  },
+  'standby-files': {
+    kind: 'words',
+    value: 'PATHS',
+    mayBeEmpty: true,
+    help: 'files that must be the same on all nodes (default: its configuration in /etc; "" for none)',
+  },
+  user: { kind: 'text', value: 'USER', ...ofCommands, help: 'the user that runs the command (default: root)' },
+  directory: { kind: 'path', value: 'DIRECTORY', ...ofCommands, help: "the command's working directory" },
+  env: { kind: 'variables', value: 'NAME=VALUE', isSecret: true, ...ofCommands, help: 'a variable for the command' },
+  'env-file': {
+    kind: 'path',
+    value: 'FILE',
+    ...ofCommands,
+    help: 'a file on each node with variables for the command; use it for secrets',
+  },
+  forking: { kind: 'flag', ...ofCommands, help: 'the command starts a daemon and exits' },
+  engine: {
+    kind: 'text',
+    choices: ['docker', 'podman'],
+    requires: ['compose'],
+    restarts: true,
+    help: 'the engine of the Compose project (default: docker if it is installed)',
+  },
+} as const satisfies Readonly<Record<string, ServiceOption>>;
+
+/** The name of an option in a definition and in the stack file. */
+export type OptionKey = keyof typeof table;
+
+type Word<Row> = Row extends { readonly choices: readonly (infer Choice)[] } ? Choice : string;
+
+type ValueOf<Row> = Row extends { readonly kind: 'flag' }
+  ? true
+  : Row extends { readonly kind: 'switch' }
+    ? boolean
+    : Row extends { readonly kind: 'variables' }
+      ? Readonly<Record<string, string>>
+      : Row extends { readonly isList: true } | { readonly kind: 'words' }
+        ? readonly Word<Row>[]
+        : Word<Row>;
+
+/** What an operator asks for: plain JSON, in the form that `parseDefinition` returns. */
+export type Definition = { readonly [Key in OptionKey]?: ValueOf<(typeof table)[Key]> };
+
+export type OptionValue = Definition[OptionKey];
+
+type Related = { readonly requires?: readonly OptionKey[]; readonly contradicts?: readonly OptionKey[] };
+
+export const serviceOptions: Readonly<Record<OptionKey, Omit<ServiceOption, keyof Related> & Related>> = table;
+
+export const optionKeys = Object.keys(table) as readonly OptionKey[];
+
+/** The name of an option in the shell's input and output, without hyphens. */
+export const flagOf = (key: OptionKey): string => serviceOptions[key].flag || key;
+
+export const isRepeatable = (key: OptionKey): boolean =>
+  serviceOptions[key].isList === true || serviceOptions[key].kind === 'variables';
+
+/** The definition with the value that `valueOf` returns for each option, in the order of the table. */
+export const mapOptions = (valueOf: (key: OptionKey) => OptionValue): Definition =>
+  Object.fromEntries(optionKeys.map((key) => [key, valueOf(key)] as const).filter(([, value]) => value !== undefined));
+
+export const keysOf = (definition: Definition): readonly OptionKey[] =>
+  optionKeys.filter((key) => definition[key] !== undefined);
+
+/** Takes the values of these options from `source`, and removes those that it does not have. */
+export function withOptions(definition: Definition, source: Definition, keys: Iterable<OptionKey>): Definition {
+  const taken = new Set(keys);
+  return mapOptions((key) => (taken.has(key) ? source : definition)[key]);
+}
