@@ -160,7 +160,7 @@ export { clusterStopAttribute, requestsClusterStop } from './configuration/clust
 export * from './outcomes.ts';
 export type { Procedure, ProcedureOutcome } from './model/status.ts';
 export * from './changes/turn.ts';
-export { leftRunning, mayLeaveServices, mayStillRun } from './configuration/may-still-run.ts';
+export { handsOffSettings, leftRunning, mayLeaveServices, mayStillRun } from './configuration/may-still-run.ts';
 export { copiedMachineAttribute } from './configuration/copied-machine.ts';
 export { unmetChecks } from './configuration/check-results.ts';
 export {

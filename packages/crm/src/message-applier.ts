@@ -50,6 +50,8 @@ import {
 } from './replication/apply-message.ts';
 import type { MessageQueue } from './replication/message-queue.ts';
 import { recordSuperseded } from './replication/superseded.ts';
+import { probesAfterMaintenance } from './contract/feature-set.ts';
+import { afterMaintenance } from './status/ended-maintenance.ts';
 import { alertEvents } from './status/alert-events.ts';
 import { clusterStopTime } from './status/cluster-stop.ts';
 import { isConflictFree } from './status/conflicting-starts.ts';
@@ -189,6 +191,7 @@ export class MessageApplier {
     const after = applied.ok ? applied.value.cib : before;
     this.#replace(after);
     if (message.type === 'attributes') {
+      if ('maintenance' in message.values) this.#endMaintenance(before);
       this.#deps.requests.dampening.delivered(message, messageId);
       if (after !== before) this.#idle.attributesChanged(position, this.#planningKeys(message));
     } else if (after !== before) this.#idle.changed(position);
@@ -238,6 +241,7 @@ export class MessageApplier {
       this.#replace(withNewRemoteNodes(withMembers, before));
     }
     if (accepted.ok) this.#replace(withoutObsoleteRefusals(before, this.#cib));
+    if (this.#cib.configuration !== before.configuration) this.#endMaintenance(before);
     if (
       accepted.ok &&
       !(isRenewal && isTicketRenewal(before, accepted.value, Math.floor(this.#deps.options.wallClock() / 1000)))
@@ -437,6 +441,13 @@ export class MessageApplier {
   #forget({ forgotten, arrivals }: Applied): void {
     for (const { node, ...history } of forgotten) this.#deps.executor.run(node, { type: 'forget', ...history });
     for (const arrival of arrivals) this.#arrivalUnknown(arrival);
+  }
+
+  #endMaintenance(before: Cib): void {
+    if (this.#deps.agreement.commonFeatureSet < probesAfterMaintenance) return;
+    const { cib, forgotten } = afterMaintenance(before, this.#cib);
+    this.#replace(cib);
+    this.#forget({ cib, forgotten, arrivals: [] });
   }
 
   #arrivalUnknown({ resource, node }: Arrival): void {

@@ -27,3 +27,6 @@ export const survivesRefusedStops = 16;
 
 /** A member that joins takes over the events that wait for an alert's summary. */
 export const passesOnAlerts = 16;
+
+/** When maintenance ends, the nodes on which a resource was stopped are probed again. */
+export const probesAfterMaintenance = 16;

@@ -1,0 +1,58 @@
+/** A service that an operator has moved by hand during maintenance is not started a second time when that ends. */
+import { expect, test } from 'vitest';
+import { OperatedCluster } from './operated-cluster.ts';
+
+async function running(): Promise<OperatedCluster> {
+  const cluster = new OperatedCluster();
+  const text = `property fencing-enabled=false
+    primitive web ocf:test:Service op monitor interval=2s
+    primitive other ocf:test:Service op monitor interval=2s
+    group site web
+    location first site 100: n2`;
+  expect(await cluster.shell('configure load update -', text)).toBeUndefined();
+  expect(cluster.running).toContain('web on n2');
+  return cluster;
+}
+
+const ways = [
+  ['maintenance on', 'maintenance off'],
+  ['resource maintenance site on', 'resource maintenance site off'],
+  ['resource unmanage site', 'resource manage site'],
+  ['node maintenance n2', 'node ready n2'],
+  ['node maintenance n1', 'node ready n1'],
+  ['configure rsc_defaults is-managed=false', 'configure rsc_defaults is-managed=true'],
+] as const;
+
+test.for(ways.filter(([begin]) => !begin.endsWith('n1')))('%s: the moved copy stops first', async ([begin, end]) => {
+  const cluster = await running();
+  expect(await cluster.shell(begin)).toBeUndefined();
+  cluster.running.delete('web on n2');
+  cluster.running.add('web on n1');
+  cluster.nodes.run(5000);
+  let copiesMax = 0;
+  cluster.failsToStart = () => {
+    copiesMax = Math.max(copiesMax, 1 + [...cluster.running].filter((one) => one.startsWith('web')).length);
+    return false;
+  };
+  expect(await cluster.shell(end)).toBeUndefined();
+  cluster.nodes.run(10_000);
+  expect(copiesMax).toBeLessThanOrEqual(1);
+  expect([...cluster.running].filter((one) => one.startsWith('web'))).toHaveLength(1);
+});
+
+test.for(ways)('%s: nothing restarts if nothing was moved', async ([begin, end]) => {
+  const cluster = await running();
+  const before = [...cluster.actions];
+  for (const command of [begin, end]) expect(await cluster.shell(command)).toBeUndefined();
+  cluster.nodes.run(10_000);
+  expect(cluster.actions).toEqual(before);
+});
+
+test('a copy that was started on a node in maintenance is found when it is ready', async () => {
+  const cluster = await running();
+  expect(await cluster.shell('node maintenance n1')).toBeUndefined();
+  cluster.running.add('web on n1');
+  expect(await cluster.shell('node ready n1')).toBeUndefined();
+  cluster.nodes.run(10_000);
+  expect([...cluster.running].filter((one) => one.startsWith('web'))).toEqual(['web on n2']);
+});
