@@ -52,7 +52,7 @@ describe('the Ansible role', skipIf(reason), () => {
       const ssh = await lab.file('ssh', `#!/bin/sh\nshift $(($# - 2))\ncase $1 in\n${entries.join('\n')}\nesac\n`);
       await chmod(ssh, 0o755);
 
-      let hasFencing = true;
+      let [hasFencing, stack] = [true, ''];
       async function tryPlay(hosts: readonly string[], interval: string, ...options: readonly string[]) {
         const vars = {
           ansible_ssh_executable: ssh,
@@ -63,6 +63,7 @@ describe('the Ansible role', skipIf(reason), () => {
           systole_package: debianPackage,
           systole_unicast: true,
           systole_configuration: configuration(interval, lab.power.socketPath, hasFencing),
+          systole_stack: stack,
         };
         const addresses = Object.fromEntries(hosts.map((host) => [host, { systole_address: lab.address(host) }]));
         const inventory = await lab.file('inventory.json', JSON.stringify({ all: { vars, hosts: addresses } }));
@@ -149,6 +150,11 @@ describe('the Ansible role', skipIf(reason), () => {
       expect(
         (await lab.ask<{ readonly ranTwice?: readonly object[] }>('n3', 'GET', '/v1/status')).ranTwice ?? [],
       ).toEqual([]);
+
+      stack = 'services:\n  worker: { commands: sleep 1000, stateless: true }\n';
+      expect((await play(nodes, '20s')).stdout).toContain('+ worker');
+      expect((await play(nodes, '20s')).changed).toEqual([0, 0, 0]);
+      expect(await systole('export')).toContain('sleep 1000');
     },
   );
 });

@@ -1,4 +1,4 @@
-/** `systole postgresql setup`, `encrypt` and `rotate-password` on machines with systemd, the package, and Debian's PostgreSQL. */
+/** `systole postgresql setup`, `encrypt`, `rotate-password` and stack files on machines with systemd, the package, and Debian's PostgreSQL. */
 import { describe, expect, test, vi } from 'vitest';
 import { openSetup } from '../service-faults/open-setup.ts';
 import { serviceAddress, type Setup } from '../service-faults/setup.ts';
@@ -187,5 +187,90 @@ until grep -q ^disabled ${settings}/start.conf; do kill -0 $!; sleep 0.1; done; 
     // The rules still require TLS, so the server must keep its certificate.
     await cluster.sh('n1', 'systole --wait resource param pgsql set require_tls false');
     expect(await output('client', login('app', 'require'))).toBe('1\n');
+  });
+});
+
+describe('a stack file', { ...skipIf(notHere, unmet), timeout: 900_000 }, () => {
+  const threeNodes: Setup = { ...standAlone, nodes: ['n1', 'n2', 'n3'] };
+  const server = (port: number): string => `python3 -m http.server ${port}`;
+  const file = (webCommand: string, ...more: readonly string[]): string =>
+    [
+      'services:',
+      '  web:',
+      `    commands: ${webCommand}`,
+      '    env: { PORT: 8080, DB_PASSWORD: hunter2 }',
+      '    ip: 10.77.0.101',
+      '    check: http://localhost:8080/',
+      '    start-timeout: 20s',
+      '    stateless: true',
+      '    needs: db',
+      `  db: { postgresql: { strict: true }, ip: ${serviceAddress} }`,
+      ...more,
+    ].join('\n');
+  const worker = '  worker: { commands: sleep 1000, no-data: true, needs: web }';
+  const apply = (text: string, options = ''): string => `systole apply ${options} - <<'END'\n${text}\nEND`;
+  const version = 'systole history configurations';
+  const page = 'curl -sf http://10.77.0.101:8080/';
+
+  test('is applied, changed, rolled back, pruned, exported, and rebuilt on fresh machines', async () => {
+    let exported: string;
+    {
+      await using stack = new AsyncDisposableStack();
+      const cluster = await openSetup(threeNodes, await buildDebianPackage(), stack);
+      const failure = async (script: string): Promise<string> => {
+        const { code, stdout } = await cluster.trySh('n3', script);
+        expect(code, stdout).not.toBe(0);
+        return stdout;
+      };
+      await cluster.sh(
+        'n2',
+        'runuser -u postgres -- createdb shop; systole configure primitive own ocf:heartbeat:Dummy',
+      );
+      const empty = await cluster.sh('n3', version);
+      expect(await failure(apply(file(server(8080), '  mail: { units: missing, no-data: true }')))).toMatch(
+        /nothing was changed:\s+mail: /,
+      );
+      expect(await cluster.sh('n3', version)).toBe(empty);
+
+      const first = file(server(8080), worker);
+      expect(await cluster.sh('n3', apply(first))).toMatch(
+        /n2 is the primary[^]*Applied: db \(added\), web \(added\), worker/,
+      );
+      await cluster.sh('client', page);
+      await cluster.sh('n1', 'runuser -u postgres -- psql -c SELECT shop');
+      const applied = await cluster.sh('n3', version);
+      expect(await cluster.sh('n1', apply(first))).toContain('the cluster matches the file');
+      expect(await cluster.sh('n3', version)).toBe(applied);
+
+      const broken = file(
+        'python3 -m http.sever 8080',
+        worker.replace('1000', '2000'),
+        '  cron: { commands: sleep 3000, no-data: true }',
+      );
+      expect(await failure(apply(broken))).toMatch(
+        /Applied: cron \(added\)\s+Not applied: web \(failed\), worker \(skipped\)/,
+      );
+      await cluster.sh('client', page);
+
+      const changed = file(`${server(8080)} --directory /etc`, worker);
+      expect(await failure(apply(changed, '--force'))).toContain('the file omits cron; nothing was changed');
+      expect(await cluster.sh('n3', apply(changed, '--prune'))).toContain('Applied: web (changed), cron (removed)');
+      await cluster.sh('client', `${page}passwd`);
+
+      await cluster.sh('n1', 'systole resource meta own set note kept; systole resource meta worker set priority 5');
+      exported = await cluster.sh('n3', 'systole export 2>/dev/null');
+      expect(exported).toMatch(/own is not in the file[^]*DB_PASSWORD[^]*worker: the file omits.*priority/);
+      expect(exported).not.toContain('hunter2');
+      expect(exported).toContain("PORT: '8080'");
+      expect(await cluster.sh('n2', apply(exported))).toContain('the cluster matches the file');
+    }
+
+    await using stack = new AsyncDisposableStack();
+    const fresh = await openSetup(threeNodes, await buildDebianPackage(), stack);
+    expect((await fresh.trySh('n3', apply(exported))).stdout).toMatch(/nothing was changed[^]*DB_PASSWORD/);
+    await fresh.sh('n3', apply(exported.replaceAll("'******'", 'other')));
+    await fresh.sh('client', `${page}passwd; /usr/lib/postgresql/15/bin/pg_isready -h ${serviceAddress}`);
+    const entries = (text: string): string => text.replaceAll(/^#.*\n/gm, '');
+    expect(entries(await fresh.sh('n1', 'systole export 2>/dev/null'))).toBe(entries(exported));
   });
 });

@@ -430,6 +430,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   asks('stonith history', /n3/),
   of('stonith cleanup'),
   fails('postgresql setup --ip', 2, /--ip requires a value/),
+  asks('export', /services:/),
   fails('postgresql promote', 3, /has no ocf:systole:pgsql resource/),
   fails('postgresql encrypt', 3, /has no ocf:systole:pgsql resource/),
   fails('postgresql rotate-password', 3, /has no ocf:systole:pgsql resource/),

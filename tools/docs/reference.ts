@@ -2,6 +2,7 @@
  * Generates the reference in `docs/reference` from the tables in the code. Each page is written by hand, except for the sections
  * between `<!-- generated: NAME -->` and `<!-- end -->`.
  */
+import { stackSchema } from '../../packages/cli/src/commands/stack/schema.ts';
 import { generatedExamples } from './examples.ts';
 import { read } from '../../test/support/repository.ts';
 import { agentSections } from './agents.ts';
@@ -32,6 +33,7 @@ export const generatedFiles: ReadonlyMap<string, () => string> = new Map([
   page('metrics', metricSections),
   page('options', optionSections),
   page('service-faults', serviceFaultSections),
+  ['docs/reference/stack.schema.json', () => `${JSON.stringify(stackSchema, undefined, 2)}\n`],
   ['docs/reference/openapi.json', () => `${JSON.stringify(openApiDescription(), undefined, 2)}\n`],
 ]);
 

@@ -1,4 +1,4 @@
-/** `systole apply` and `systole diff`: make the cluster match a file, or show how it differs. */
+/** `systole apply` and `systole diff`: make the cluster match a file, or show how it differs. Stack files are passed on to `stack/`. */
 import type { Cib } from '@systole/cib';
 import { describePlan, renderPlan } from '@systole/diagnostics/decision/plan';
 import { SystoleError } from '@systole/kernel';
@@ -10,10 +10,12 @@ import { Session } from '@systole/language/session';
 import { printNewFindings } from '../editing/commit.ts';
 import { host } from '../editing/editing-session.ts';
 import { present } from '../host/time-zone.ts';
+import { applyOptions } from '../options/root.ts';
 import { admitLocally, overrideOf, printWarnings } from '../shell/admission.ts';
 import { acceptPlan, commit, liveCib, wantedOfFile } from '../shell/change.ts';
+import { readCommandOptions } from '../shell/command-options.ts';
 import type { Context } from '../shell/context.ts';
-import { exitStatus } from '../shell/failure.ts';
+import { exitStatus, UsageError } from '../shell/failure.ts';
 import { warnOfRiskyChange } from '../shell/resilience.ts';
 
 interface Comparison {
@@ -25,8 +27,14 @@ interface Comparison {
   readonly hasResources: boolean;
 }
 
-async function compare(context: Context, file: string): Promise<Comparison> {
-  const text = host(context).readFile(file);
+/** No statement of the configuration language begins like a YAML document. */
+const isStack = (file: string, text: string): boolean =>
+  /\.(?:ya?ml|json)$/.test(file) ||
+  /^(?:---|%YAML|\{|["']?[\w-]+["']? *:)/.test(/^[ \t]*([^#\s].*)/m.exec(text)?.[1] ?? '');
+
+const stack = () => import('./stack/apply.ts');
+
+async function compare(context: Context, file: string, text: string): Promise<Comparison> {
   const before = await liveCib(context);
   const session = new Session(before.configuration, host(context));
   const loaded = session.load(text, file === '-' ? 'standard input' : file, 'replace', /^\s*</.test(text));
@@ -64,13 +72,22 @@ async function preview(context: Context, comparison: Comparison): Promise<void> 
 }
 
 export async function diff(context: Context, [file = '']: readonly string[]): Promise<number> {
-  const comparison = await compare(context, file);
+  const text = host(context).readFile(file);
+  if (isStack(file, text)) return await (await stack()).diffStack(context, { file, text });
+  const comparison = await compare(context, file, text);
   await preview(context, comparison);
   return comparison.after === comparison.before ? exitStatus.done : exitStatus.differs;
 }
 
-export async function apply(context: Context, [file = '']: readonly string[]): Promise<void> {
-  const comparison = await compare(context, file);
+export async function apply(context: Context, args: readonly string[]): Promise<void> {
+  const { values, positionals } = readCommandOptions(args, applyOptions, { allowPositionals: true });
+  const [file, surplus] = positionals;
+  if (file === undefined || surplus !== undefined)
+    throw new UsageError('apply takes one file', '  usage: systole apply FILE [--prune]');
+  const text = host(context).readFile(file);
+  if (isStack(file, text)) return await (await stack()).applyStack(context, { file, text }, values.prune === true);
+  if (values.prune === true) throw new UsageError('--prune applies only to a stack file');
+  const comparison = await compare(context, file, text);
   const { before, after, protections, hasResources } = comparison;
   const { isDryRun, isForced } = context.options;
   // An empty file is more likely a failed template or redirection than a request to stop every service.

@@ -57,3 +57,7 @@ export const availabilityOptions = [
   ['--month YYYY-MM', 'report on one calendar month'],
   ['--target PERCENT', 'exit with status 1 if a resource is below this availability, for example 99.99'],
 ] as const;
+
+export const applyOptions = [
+  ['--prune', 'remove the services that a stack file omits, without asking; their data is kept'],
+] as const;

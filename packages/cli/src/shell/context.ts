@@ -60,8 +60,8 @@ export class Context {
   }
 
   /** Returns a context with different options but the same daemon, terminal and edits. */
-  withOptions(options: GlobalOptions): Context {
-    const other = new Context(options, this.terminal, this.#socket);
+  withOptions(options: GlobalOptions, terminal = this.terminal): Context {
+    const other = new Context(options, terminal, this.#socket);
     other.session = this.session;
     other.shadow = this.shadow;
     other.filter = this.filter;

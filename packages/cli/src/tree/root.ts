@@ -23,6 +23,7 @@ import { site } from './site.ts';
 import { optionsLevel, scripts } from './settings.ts';
 import { takeover } from './takeover.ts';
 import {
+  applyOptions,
   availabilityOptions,
   explainOptions,
   restoreOptions,
@@ -116,14 +117,19 @@ export const root: Level = {
     scripts,
     {
       word: 'apply',
-      summary: 'make the configuration match a file, in one atomic change',
+      summary: 'make the services match a stack file, or the whole configuration match a file of statements',
       safety: { simulatedAs: 'import' },
+      usage: ['FILE [--prune]'],
       details:
-        'Adds, changes and deletes definitions until they match FILE (- is standard input). Maintenance mode, standby, ' +
-        'stopped resources and moves are left alone unless the file sets them, and what agents write even then. ' +
-        'A second run changes nothing. On a terminal, the plan is shown and must be confirmed.',
-      examples: ['systole --wait apply cluster.crm', 'systole --json apply cluster.crm'],
+        'A stack file is YAML, with the options of "service add" for each service. All services are checked first, and then ' +
+        'added or changed in the order of their needs, each with its own rollback. Hand-written resources are left alone.\n\n' +
+        'A file in the configuration language is one atomic change, which deletes whatever the file omits. Maintenance mode, standby, ' +
+        'stopped resources and moves are left alone unless the file sets them, and what agents write even then.\n\n' +
+        'FILE may be - for standard input. A second run changes nothing. On a terminal, the plan is shown and must be confirmed.',
+      options: applyOptions,
+      examples: ['systole apply stack.yaml', 'systole --wait apply cluster.crm'],
       arguments: [one('FILE', 'file')],
+      isRaw: true,
       run: async (context, args) => (await import('../commands/apply.ts')).apply(context, args),
     },
     {
@@ -132,9 +138,20 @@ export const root: Level = {
       summary: 'show what apply would change, and what the cluster would then do',
       safety: 'read-only',
       details: 'Exits with status 0 if the cluster matches FILE (- is standard input), and 8 if it differs.',
-      examples: ['systole diff cluster.crm', 'systole --json diff cluster.crm'],
+      examples: ['systole diff stack.yaml', 'systole --json diff cluster.crm'],
       arguments: [one('FILE', 'file')],
       run: async (context, args) => (await import('../commands/apply.ts')).diff(context, args),
+    },
+    {
+      word: 'export',
+      summary: 'print the services as a stack file, without secrets',
+      safety: 'read-only',
+      details:
+        'Applying the file to this cluster changes nothing. Warnings name the secrets, and what the file cannot express.',
+      examples: ['systole export >stack.yaml'],
+      arguments: [],
+      needsCluster: true,
+      run: async (context) => (await import('../commands/stack/export.ts')).exportStack(context),
     },
     {
       word: 'backup',

@@ -126,6 +126,9 @@ const isOwnClientRule = (rule: Rule): boolean =>
 export const admittedNetworks = (text: string): readonly string[] =>
   rulesIn(text).flatMap((rule) => (isOwnClientRule(rule) ? rule.address : []));
 
+/** Whether the operator has written rules for other machines. */
+export const hasOwnRules = (text: string): boolean => networkRules(text).some((rule) => !isOwn(rule));
+
 /** Makes the rules that the setup has added require TLS, and exclude the superuser. The operator's rules stay as they are. */
 export function withTlsOnly(text: string, superuser: string): string {
   const lines = text.split('\n');

@@ -23,7 +23,13 @@ systole_two_node: '{{ systole_hosts | length == 2 }}'
 # Further options for "systole cluster init", such as ["--fencing-grace", "30s"].
 systole_init_options: []
 
-# The configuration for "systole apply", as text. If empty, the configuration is left alone.
+# The services: the text of a stack file. If empty, they are left alone.
+systole_stack: ''
+# Whether to stop and remove the services that the stack file omits. Otherwise the play fails if there are any.
+systole_prune: false
+
+# Fence devices, properties and hand-written resources, in the configuration language. If empty, they are left alone.
+# With systole_stack, its statements are added or updated. Without, whatever it omits is also deleted.
 systole_configuration: ''
 
 # How long to wait for quorum, for a new or restarted node, and for the cluster to act on the configuration, in seconds.

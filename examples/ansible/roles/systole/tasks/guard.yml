@@ -33,7 +33,9 @@
   vars:
     addresses: >-
       {{ systole_configuration | regex_replace('\\\n', ' ')
-         | regex_findall('(?m)^\s*primitive +\S+ +(?:\S+:)?(?:vip|IPaddr2?)\s.*?\bip=[^\w:]?([0-9A-Fa-f.:]+)') }}
+         | regex_findall('(?m)^\s*primitive +\S+ +(?:\S+:)?(?:vip|IPaddr2?)\s.*?\bip=[^\w:]?([0-9A-Fa-f.:]+)')
+         + ((systole_stack | string | from_yaml or {}).services | default({})).values() | selectattr('ip', 'defined') | map(attribute='ip')
+           | flatten | map('regex_replace', '/.*', '') | list }}
   register: systole_probe
   changed_when: false
   check_mode: false

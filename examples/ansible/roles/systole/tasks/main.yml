@@ -57,6 +57,11 @@
 
     - name: Apply the configuration
       ansible.builtin.import_tasks: apply.yml
+      vars:
+        systole_subject: configuration
+        systole_input: '{{ systole_configuration }}'
+        # "apply" would delete the stack's services.
+        systole_arguments: "{{ ['configure', 'load', 'update'] if systole_stack | length > 0 else ['apply'] }}"
 
     # Only now, because the configuration provides the new nodes' fence devices.
     - name: Take the new nodes out of standby
@@ -64,3 +69,11 @@
         cmd: systole node online {{ systole_node | quote }} && rm /etc/systole/ansible-joining
         removes: /etc/systole/ansible-joining
       throttle: 1
+
+    # Last, because a stateless service and a database need their nodes online.
+    - name: Apply the stack file
+      ansible.builtin.import_tasks: apply.yml
+      vars:
+        systole_subject: stack file
+        systole_input: '{{ systole_stack }}'
+        systole_arguments: "{{ ['apply'] + (['--prune'] if systole_prune | bool else []) }}"

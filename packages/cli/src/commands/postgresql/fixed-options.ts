@@ -7,7 +7,7 @@ import type { Item } from '@systole/language/model/items';
 import type { Pair } from './pair.ts';
 import { idsFor, type SetupOptions } from './resources.ts';
 
-const addressOf = (draft: Draft, ip: string | undefined): Item | undefined =>
+export const addressOf = (draft: Draft, ip: string | undefined): Item | undefined =>
   draft.items.find(
     (item) =>
       item.kind === 'primitive' && item.value.agent?.class !== 'stonith' && readValue(item, 'parameters', 'ip') === ip,

@@ -28,6 +28,8 @@ export interface SetupRequest {
   readonly command: string;
   /** It comes from a stack file, so it means the same on every member, and an omitted option has its default. */
   readonly isDeclared: boolean;
+  /** Even a dry run inspects the servers of a new pair, which starts a stopped one for a moment. */
+  readonly mayInspect?: boolean;
 }
 
 /** @throws SystoleError if an option names a node that is no member. */
@@ -160,6 +162,7 @@ export async function createPair(
   const second = await planStandby(context, after, seenFrom(pair, standby), source);
   // The daemon would refuse the same, but only after the server has been stopped.
   printWarnings(context, await admitLocally(cib, after, overrideOf(context)));
+  if (context.options.isDryRun) return pair;
 
   const existing = unconditionalValues(cib.configuration.options);
   const input: NewPrimary = {

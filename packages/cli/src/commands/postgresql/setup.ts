@@ -37,7 +37,7 @@ export async function setup(context: Context, args: readonly string[]): Promise<
   context.answer({ done: true, changed: action !== 'unchanged', node, text }, text);
 }
 
-function networksProblem(networks: readonly string[]): string | undefined {
+export function networksProblem(networks: readonly string[]): string | undefined {
   const wrong = networks.find((network) => {
     const [, address = '', prefix] = /^(.+)\/(\d+)$/.exec(network) ?? [];
     const isNetwork = isIP(address) !== 0 && Number(prefix) <= (isIP(address) === 4 ? 32 : 128);
@@ -113,7 +113,7 @@ async function finishStandby(context: Context, pair: Pair): Promise<string> {
 
 const describePrimary = ({ self, server }: Pair): string => `${self} is the primary, at ${server.address}.`;
 
-async function matchPair(context: Context, request: SetupRequest): Promise<Outcome> {
+export async function matchPair(context: Context, request: SetupRequest): Promise<Outcome> {
   const { options, isDeclared } = request;
   const { isDryRun } = context.options;
   // The daemons continue a setup whose command was interrupted.
@@ -131,12 +131,20 @@ async function matchPair(context: Context, request: SetupRequest): Promise<Outco
   if (found === undefined) {
     if (options.ip === undefined) throw new UsageError('specify the floating IP address with --ip');
     membersFor(cib, options);
-    if (isDryRun)
-      return { action: 'added', differences: [], text: `The command would set up a new pair at ${options.ip}.` };
+    const differences = Object.entries(options).flatMap(([option, value]) =>
+      option === 'name' ? [] : { option, before: [], after: value === true ? ['yes'] : [value].flat().map(String) },
+    );
+    const preview = {
+      action: 'added',
+      differences,
+      text: `The command would set up a new pair at ${options.ip}.`,
+    } as const;
+    if (isDryRun && request.mayInspect !== true) return preview;
     if (!report.quorate) throw new SystoleError('noQuorum', 'setting up PostgreSQL requires quorum');
     const pair = await createPair(context, cib, report, request);
+    if (isDryRun) return preview;
     const text = `${describePrimary(pair)}${await finishStandby(context, pair)}${await applyStrictMode(context, pair, request)}`;
-    return { action: 'added', differences: [], text };
+    return { action: 'added', differences, text };
   }
 
   let primary = primaryOf(report, found);
@@ -169,7 +177,9 @@ async function matchPair(context: Context, request: SetupRequest): Promise<Outco
   const strict = options.strict ?? (!isDeclared && (isPending || isStrict(pair)));
   const differences = [
     ...(repairs?.differences ?? []),
-    ...(strict === isStrict(pair) ? [] : [{ option: 'strict', before: [String(!strict)], after: [String(strict)] }]),
+    ...(strict === isStrict(pair)
+      ? []
+      : [{ option: 'strict', before: [strict ? 'no' : 'yes'], after: [strict ? 'yes' : 'no'] }]),
   ];
   if (differences.length === 0) {
     const standby = isCurrent(draft, pair, pair.peer)

@@ -1,0 +1,176 @@
+/** `systole apply` and `diff` for a stack file: checks every service, and then changes them in the order of their dependencies. */
+import { defined, indented, sh, SystoleError } from '@systole/kernel';
+import { refused } from '@systole/procedures/run';
+import { liveCib } from '../../shell/change.ts';
+import type { Context } from '../../shell/context.ts';
+import { exitStatus, expectedFailure } from '../../shell/failure.ts';
+import { onInterrupt } from '../../shell/interrupt.ts';
+import { refusal } from '../../shell/working-copy.ts';
+import { readStack } from './file.ts';
+import { type Plan, planStack, type Step } from './plan.ts';
+import { runningServices } from './running.ts';
+import { runJobs } from './schedule.ts';
+import { applyStep, asService, type Outcome, previewStep } from './steps.ts';
+
+interface StackFile {
+  readonly file: string;
+  readonly text: string;
+}
+
+interface Row extends Outcome {
+  readonly name: string;
+  /** Absent in a preview. */
+  readonly result?: 'applied' | 'failed' | 'skipped';
+  readonly error?: string;
+}
+
+interface Preview extends Plan {
+  readonly rows: readonly Row[];
+}
+
+const commandOf = ({ file }: StackFile): string => sh`apply ${file}`;
+
+const isChange = ({ action }: Row): boolean => action !== 'unchanged';
+
+const describeErrors = (rows: readonly Row[]): readonly string[] =>
+  rows.flatMap(({ name, error }) =>
+    error === undefined ? [] : `${name}: ${error}`.replaceAll('\n', '\n  ').split('\n'),
+  );
+
+/** A failure is part of the row, so that the other services can finish. */
+async function attempt(row: Row, work: () => Promise<Outcome>): Promise<Row & { readonly cause?: unknown }> {
+  try {
+    const { action, differences } = await work();
+    return { ...row, action, differences };
+  } catch (error) {
+    return { ...row, result: 'failed', error: expectedFailure(error).text.replace(/^error: /, ''), cause: error };
+  }
+}
+
+function failure(message: string, rows: readonly (Row & { readonly cause?: unknown })[]): SystoleError {
+  const cause = rows.find((row) => row.cause !== undefined)?.cause;
+  const services = rows.map(({ cause: _cause, ...row }) => row);
+  return new SystoleError(cause instanceof SystoleError && cause.code !== 'conflict' ? cause.code : 'failed', message, {
+    details: { services },
+  });
+}
+
+/** @throws with every problem of the file, or else with every problem on the nodes. */
+async function preview(context: Context, stack: StackFile, willApply: boolean): Promise<Preview> {
+  const read = readStack(stack.text, stack.file);
+  if (context.copy !== undefined) throw refusal(context.copy);
+  const plan = planStack(read, runningServices((await liveCib(context)).configuration));
+  const rows: Row[] = [];
+  const check = async (step: Step, index: number): Promise<boolean> => {
+    const { name, running } = step;
+    // The step repeats its warnings when it is applied.
+    const mode = { isDryRun: true, shows: willApply ? 'nothing' : 'remarks' } as const;
+    rows[index] = await attempt({ name, action: running === undefined ? 'added' : 'changed', differences: [] }, () =>
+      asService(context, name, mode, (own) =>
+        previewStep(own, step, { command: commandOf(stack), mayInspect: willApply }),
+      ),
+    );
+    return true;
+  };
+  await runJobs(
+    plan.steps.map((step, index) => ({
+      name: step.name,
+      after: [],
+      isExclusive: false,
+      run: () => check(step, index),
+    })),
+  );
+  const errors = describeErrors(rows);
+  if (errors.length > 0) throw failure(`the file cannot be applied; nothing was changed:${indented(errors)}`, rows);
+  return { ...plan, rows };
+}
+
+function describeRow({ name, action, differences }: Row): string {
+  if (action === 'removed') return `- ${name} (stop and remove it; its data is kept)`;
+  const lines = differences.map(({ option, before, after }) => {
+    const values = action === 'added' ? [after] : [before, after];
+    return `\n    ${option}: ${values.map((words) => words.join(', ') || '(none)').join(' → ')}`;
+  });
+  return `${action === 'added' ? '+' : '~'} ${name}${lines.join('')}`;
+}
+
+const describeChanges = (rows: readonly Row[]): string =>
+  rows.filter(isChange).map(describeRow).join('\n') || 'the cluster matches the file';
+
+const describePreview = ({ rows, preserved }: Preview): string =>
+  `${describeChanges(rows)}${preserved.length === 0 ? '' : `\nnot in the file, and left unchanged: ${preserved.join(', ')}`}`;
+
+const factsOf = ({ rows, preserved }: Preview) => ({
+  changed: rows.some(isChange),
+  services: rows,
+  diff: rows.some(isChange) ? describeChanges(rows) : '',
+  preserved,
+});
+
+export async function diffStack(context: Context, stack: StackFile): Promise<number> {
+  const found = await preview(context, stack, false);
+  context.answer(factsOf(found), describePreview(found));
+  return found.rows.some(isChange) ? exitStatus.differs : exitStatus.done;
+}
+
+/** `--force` accepts the risks of other steps, so it does not imply a removal. */
+async function isConfirmed(context: Context, found: Preview, mayRemove: boolean): Promise<boolean> {
+  if (context.terminal.isInteractive && !context.options.isForced) {
+    context.terminal.error(`${describePreview(found)}\n`);
+    return await context.confirm('Apply these changes?');
+  }
+  const removed = found.rows.filter(({ action }) => action === 'removed').map(({ name }) => name);
+  if (removed.length === 0 || mayRemove) return true;
+  throw refused(
+    `the file omits ${removed.join(', ')}; nothing was changed. To stop and remove what it omits, use --prune, which keeps the data. ` +
+      'To keep a service, copy its entry from "systole export"',
+    defined({ removed }),
+  );
+}
+
+async function applyRows(
+  context: Context,
+  stack: StackFile,
+  { steps, rows: planned }: Preview,
+): Promise<readonly Row[]> {
+  const rows = new Map<string, Row>(
+    planned.map((row) => [row.name, isChange(row) ? { ...row, result: 'skipped' } : row]),
+  );
+  const run = async (step: Step): Promise<boolean> => {
+    const row = rows.get(step.name);
+    if (row === undefined || !isChange(row)) return true;
+    const mode = { isDryRun: false, shows: 'progress' } as const;
+    const done = await attempt({ ...row, result: 'applied' }, () =>
+      asService(context, step.name, mode, (own) => applyStep(own, step, commandOf(stack))),
+    );
+    rows.set(step.name, done);
+    return done.result === 'applied';
+  };
+  // The procedures of a database need the whole cluster.
+  const jobs = steps.map((step) => ({
+    ...step,
+    isExclusive: step.entry?.database !== undefined,
+    run: () => run(step),
+  }));
+  let isInterrupted = false;
+  const stopListening = onInterrupt(() => (isInterrupted = true));
+  await runJobs(jobs, () => isInterrupted).finally(stopListening);
+  return [...rows.values()];
+}
+
+export async function applyStack(context: Context, stack: StackFile, mayRemove: boolean): Promise<void> {
+  const { isDryRun } = context.options;
+  const found = await preview(context, stack, !isDryRun);
+  if (isDryRun || !found.rows.some(isChange)) return context.answer(factsOf(found), describePreview(found));
+  if (!(await isConfirmed(context, found, mayRemove))) return;
+  const rows = await applyRows(context, stack, found);
+  const named = (result: Row['result']): string =>
+    rows.flatMap((row) => (row.result === result ? `${row.name} (${row.action})` : [])).join(', ');
+  const unfinished = rows.filter(({ result }) => result === 'failed' || result === 'skipped');
+  if (unfinished.length === 0) return context.answer(factsOf({ ...found, rows }), `Applied: ${named('applied')}`);
+  const left = unfinished.map(({ name, result }) => `${name} (${result})`).join(', ');
+  throw failure(
+    `the file was not applied completely:${indented(describeErrors(rows))}\nApplied: ${named('applied') || 'nothing'}\nNot applied: ${left}`,
+    rows,
+  );
+}

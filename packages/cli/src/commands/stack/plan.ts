@@ -1,0 +1,115 @@
+/** Decides which services a stack file removes, and in which order its entries and those removals can be applied. */
+import { didYouMean } from '@systole/language/text/suggest';
+import { refused } from '@systole/procedures/run';
+import type { Definition } from '@systole/services/definition/options';
+import { ipsOf, isSameIp, isSameProgram, programsOf } from '@systole/services/definition/programs';
+import { byLine, type Entry, type Stack } from './file.ts';
+import type { RunningService } from './running.ts';
+
+export interface Step {
+  readonly name: string;
+  /** Undefined for a removal. */
+  readonly entry: Entry | undefined;
+  readonly running: RunningService | undefined;
+  /** The steps that must have succeeded. They come earlier in the plan. */
+  readonly after: readonly string[];
+  /** It takes over an address or a program, so the nodes cannot be checked until the other service has released that. */
+  readonly isSuccessor: boolean;
+}
+
+export interface Plan {
+  readonly steps: readonly Step[];
+  /** The hand-written services that the file omits. */
+  readonly preserved: readonly string[];
+}
+
+const overlaps = (a: Definition, b: Definition): boolean =>
+  ipsOf(a).some((ip) => ipsOf(b).some((other) => isSameIp(ip, other))) ||
+  programsOf(a).some(
+    (program) => program.kind !== 'command' && programsOf(b).some((other) => isSameProgram(program, other)),
+  );
+
+/** @throws LanguageProblems if an entry cannot be applied to this cluster. */
+function checkEntries(
+  { entries, source }: Stack,
+  running: readonly RunningService[],
+  preserved: readonly string[],
+): void {
+  const names = [...entries.map(({ name }) => name), ...preserved];
+  const problems = entries.flatMap(({ name, definition: { needs = [] }, database }) => {
+    const path = ['services', name];
+    const existing = running.find((one) => one.name === name);
+    const isOtherKind = existing !== undefined && (!existing.isExpressible || existing.database !== database?.key);
+    return [
+      ...(isOtherKind
+        ? [
+            source.problem(
+              path,
+              `${name} exists, and is another kind of service; remove it first, or choose another name`,
+            ),
+          ]
+        : []),
+      ...needs.flatMap((need, index) => {
+        if (names.includes(need)) return [];
+        const cause = running.some((one) => one.name === need) ? 'which the file omits' : 'which is no service';
+        return source.problem([...path, 'needs', index], `${name} needs "${need}", ${cause}${didYouMean(need, names)}`);
+      }),
+    ];
+  });
+  if (problems.length > 0) throw byLine(problems);
+}
+
+/** @throws SystoleError `refused` if an order that the file cannot remove would lose its first resource. */
+function needNoOwnDependents(
+  running: readonly RunningService[],
+  removed: readonly string[],
+  preserved: readonly string[],
+): void {
+  for (const { name, parts } of running.filter((one) => !removed.includes(one.name))) {
+    const need = parts.needs.find(
+      ({ service, isSetting }) => removed.includes(service) && (!isSetting || preserved.includes(name)),
+    );
+    if (need !== undefined)
+      throw refused(
+        `the file omits ${need.service}, but ${name} needs it; add it to the file, or delete the constraint ${need.order}`,
+      );
+  }
+}
+
+export function planStack(stack: Stack, running: readonly RunningService[]): Plan {
+  const { entries } = stack;
+  const omitted = running.filter(({ name }) => !entries.some((entry) => entry.name === name));
+  const preserved = omitted.filter(({ isManaged }) => !isManaged).map(({ name }) => name);
+  const removed = omitted.filter(({ isManaged }) => isManaged).map(({ name }) => name);
+  checkEntries(stack, running, preserved);
+  needNoOwnDependents(running, removed, preserved);
+
+  const after = new Map([...entries.map(({ name }) => name), ...removed].map((name) => [name, new Set<string>()]));
+  const prerequisites = (name: string): ReadonlySet<string> => {
+    const found = new Set([name]);
+    for (const one of found) for (const other of after.get(one) ?? []) found.add(other);
+    return found;
+  };
+  // The rules below are in the order of their importance, and none may contradict an earlier one.
+  const order = (first: string, then: string): void =>
+    void (after.has(first) && !prerequisites(first).has(then) && after.get(then)?.add(first));
+  const predecessors = ({ name, definition }: Entry): readonly string[] =>
+    running
+      .filter((one) => one.name !== name && after.has(one.name) && overlaps(one.definition, definition))
+      .map((one) => one.name);
+  for (const { name, definition } of entries) for (const need of definition.needs ?? []) order(need, name);
+  for (const entry of entries) for (const other of predecessors(entry)) order(other, entry.name);
+  for (const { name, parts } of running.filter((one) => removed.includes(one.name)))
+    for (const { service } of parts.needs) if (removed.includes(service)) order(name, service);
+  // Nothing is removed unless everything else has worked.
+  const isAwaited = (name: string): boolean => entries.some((entry) => prerequisites(entry.name).has(name));
+  for (const name of removed.filter((one) => !isAwaited(one))) for (const entry of entries) order(entry.name, name);
+
+  const steps = [...after].map(([name, before]): Step => {
+    const entry = entries.find((one) => one.name === name);
+    const isSuccessor = entry !== undefined && predecessors(entry).length > 0;
+    return { name, entry, running: running.find((one) => one.name === name), after: [...before], isSuccessor };
+  });
+  const depths = new Map(steps.map(({ name }) => [name, prerequisites(name).size]));
+  return { steps: steps.toSorted((a, b) => (depths.get(a.name) ?? 0) - (depths.get(b.name) ?? 0)), preserved };
+}

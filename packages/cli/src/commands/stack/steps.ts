@@ -1,0 +1,110 @@
+/** Previews or applies one step of a stack file, with the same functions as the `service` and setup commands. */
+import { type Difference, differences } from '@systole/services/definition/differences';
+import { type Definition, withOptions } from '@systole/services/definition/options';
+import type { Context } from '../../shell/context.ts';
+import type { Terminal } from '../../shell/terminal.ts';
+import { matchDefinition } from '../service/match.ts';
+import { remove } from '../service/remove.ts';
+import type { Step } from './plan.ts';
+import { runningServices } from './running.ts';
+
+export interface Outcome {
+  readonly action: 'added' | 'changed' | 'removed' | 'unchanged';
+  readonly differences: readonly Difference[];
+}
+
+const prefixed = (name: string, text: string): string => text.replaceAll(/^(?=.)/gm, `${name}: `);
+
+/**
+ * Runs one service's work with its name before each line. It cannot prompt, because other services run at the same time, and because
+ * an answer would be missing from the file.
+ */
+export async function asService<Result>(
+  context: Context,
+  name: string,
+  { isDryRun, shows }: { readonly isDryRun: boolean; readonly shows: 'nothing' | 'remarks' | 'progress' },
+  work: (own: Context) => Promise<Result>,
+): Promise<Result> {
+  const print = (text: string): void => {
+    if (shows === 'progress' && !context.isJson) context.terminal.error(prefixed(name, text));
+  };
+  const terminal: Terminal = {
+    ...context.terminal,
+    isInteractive: false,
+    isTerminal: false,
+    out: print,
+    error: print,
+    progress: () => undefined,
+  };
+  const own = context.withOptions({ ...context.options, format: 'text', isDryRun }, terminal);
+  own.remarks = [];
+  try {
+    return await work(own);
+  } finally {
+    const remarks = own.remarks.map((text) => prefixed(name, text));
+    if (shows === 'progress') context.remarks.push(...remarks);
+    else if (shows === 'remarks') for (const text of remarks) context.remark(text);
+  }
+}
+
+const withNeeds = (definition: Definition, needs: readonly string[]): Definition =>
+  withOptions(definition, needs.length === 0 ? {} : { needs }, ['needs']);
+
+/** Checks what can be checked before any other step has been applied. */
+export async function previewStep(
+  context: Context,
+  { name, entry, running, isSuccessor }: Step,
+  how: { readonly command: string; readonly mayInspect: boolean },
+): Promise<Outcome> {
+  if (entry === undefined) return { action: 'removed', differences: [] };
+  const { definition, database } = entry;
+  if (database !== undefined)
+    return await database.kind.match(context, database.values, { ...how, mayInspect: how.mayInspect && !isSuccessor });
+  const before = running?.definition ?? {};
+  const action = running === undefined ? 'added' : 'changed';
+  if (isSuccessor) return { action, differences: differences(before, definition) };
+  const { needs = [] } = definition;
+  const present = needs.filter((need) => before.needs?.includes(need));
+  if (present.length === needs.length) {
+    const match = await matchDefinition(context, name, definition, how.command);
+    // The file may only repeat a manual edit.
+    return match.differences.length === 0 ? { ...match, action: 'unchanged' } : match;
+  }
+  // A new need may not exist yet, and the standby check may depend on it.
+  const deferred = ['needs', 'standby-check'] as const;
+  const checked = await matchDefinition(
+    context,
+    name,
+    withOptions(definition, withNeeds(before, present), deferred),
+    how.command,
+  );
+  const rest = differences(before, withOptions(before, definition, deferred));
+  return { action, differences: [...checked.differences.filter(({ option }) => option !== 'needs'), ...rest] };
+}
+
+export async function applyStep(context: Context, { name, entry }: Step, command: string): Promise<Outcome> {
+  if (entry !== undefined) {
+    const { definition, database } = entry;
+    const match = await (database === undefined
+      ? matchDefinition(context, name, definition, command)
+      : database.kind.match(context, database.values, { command, mayInspect: true }));
+    context.out(match.text);
+    return match;
+  }
+  // A service that is replaced under another name goes first, while others still need it.
+  for (const other of runningServices((await context.client.cib()).configuration)) {
+    const { needs = [] } = other.definition;
+    if (needs.includes(name))
+      await matchDefinition(
+        context,
+        other.name,
+        withNeeds(
+          other.definition,
+          needs.filter((need) => need !== name),
+        ),
+        command,
+      );
+  }
+  await remove(context, name);
+  return { action: 'removed', differences: [] };
+}

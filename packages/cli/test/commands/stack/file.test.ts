@@ -1,0 +1,96 @@
+/** What a stack file means, and how its errors are reported. */
+import { decodeText } from '@systole/language/text/decode';
+import { Ajv2020 } from 'ajv/dist/2020.js';
+import { expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { readStack } from '../../../src/commands/stack/file.ts';
+import { stackSchema } from '../../../src/commands/stack/schema.ts';
+import { expectedFailure } from '../../../src/shell/failure.ts';
+
+const example = `services:
+  db: { postgresql: { strict: true, allow: 10.0.0.0/24 }, ip: 10.0.0.101 }
+  web: { units: [php8.2-fpm, nginx], ip: 10.0.0.100, check: 'http://localhost/', stateless: true, needs: [db] }
+`;
+
+function errorOf(text: string, file = 'stack.yaml'): string {
+  try {
+    readStack(text, file);
+  } catch (error) {
+    return expectedFailure(error).text;
+  }
+  return expect.unreachable();
+}
+
+test('a file with a byte order mark and CRLF has its services and databases', () => {
+  const text = decodeText(Buffer.from(`\ufeff${example.replaceAll('\n', '\r\n')}`), 'stack.yaml');
+  expect(readStack(text, 'stack.yaml').entries).toMatchObject([
+    { name: 'db', database: { values: { name: 'db', ip: '10.0.0.101', strict: true, allow: ['10.0.0.0/24'] } } },
+    { name: 'web', definition: { units: ['php8.2-fpm.service', 'nginx.service'], stateless: true, needs: ['db'] } },
+  ]);
+});
+
+test('values keep their spelling, and anchors can share options', () => {
+  const env = 'env: { AT: 03:00, COUNTRY: no, VERSION: 1.10, MODE: 0755, DEBUG: True }';
+  const { entries } = readStack(`services:\n  a: &a { commands: true, ${env} }\n  b: { <<: *a, user: 1000 }`, '-');
+  expect(entries[1]?.definition).toEqual({
+    commands: ['true'],
+    user: '1000',
+    env: { AT: '03:00', COUNTRY: 'no', VERSION: '1.10', MODE: '0755', DEBUG: 'True' },
+  });
+});
+
+test('a relative path starts in the directory of the file, and standard input has none', () => {
+  const text = 'services:\n  shop: { compose: ../shop }';
+  expect(readStack(text, '/srv/stack/stack.yaml').entries[0]?.definition.compose).toBe('/srv/shop');
+  expect(errorOf(text, '-')).toContain('standard input:2:11: error: shop: compose: expected an absolute path');
+});
+
+test.each([
+  ['  web:\n    unit: nginx', ':3:5: error: web: unknown option "unit"; did you mean "units"?'],
+  ['  web:\n    units: nginx\n    stateless: no', ':4:5: error: web: stateless: expected true or false'],
+  ['  web:\n    units: nginx\n    start-timeout: 03:00', ':4:5: error: web: start-timeout: '],
+  ['  web:\n    units: nginx\n    check:', ':4:5: error: web: check: requires a value'],
+  [
+    '  web:\n    units: nginx\n    ip:\n      - 10.0.0.1\n      - 10.0.0',
+    ':6:9: error: web: ip: expected an IP address',
+  ],
+  ['  web: { units: a }\n  web: { units: b }', ':3:3: error: duplicate key "web"'],
+  ['  web:\n\tunits: nginx', ':3:1: error: YAML does not allow tabs'],
+  ['  web:\n    commands: echo a: b', ':3:15: error: unexpected ": "'],
+  ['  web:\n    standby-files: *.conf', ':3:20: error: unknown alias'],
+  ['  web:\n    commands: {{ program }}', 'must be in quotes'],
+  ['  web: nginx', ':2:3: error: web: expected the options of a service'],
+  ['  a: { units: a, needs: b }\n  b: { units: b, needs: a }', ':2:18: error: a: the needs form a cycle: a → b → a'],
+  [
+    '  a: { units: a, ip: 10.0.0.1 }\n  b: { postgresql: {}, ip: 10.0.0.1/24 }',
+    ':3:24: error: b: a already has the address',
+  ],
+  ['  db: { postgres: {}, ip: 10.0.0.1 }', 'did you mean "postgresql"?'],
+  [
+    '  db: { postgresql: { stanby: n2 }, ip: 10.0.0.1 }',
+    ':2:23: error: db: unknown option "stanby"; did you mean "standby"?',
+  ],
+  ['  db: { postgresql: {}, standby: n2, ip: 10.0.0.1 }', 'move it into postgresql'],
+  ['  db: { postgresql: { allow: all }, ip: 10.0.0.1 }', 'allow: takes networks'],
+  ['  db: { postgresql: {} }', ':2:3: error: db: a database needs exactly one ip'],
+  ['', ':1:1: error: expected "services:"'],
+  ['  {}\nservice: {}', ':3:1: error: unknown key "service"; did you mean "services"?'],
+])('%j is refused with %j', (lines, message) => {
+  expect(errorOf(`services:\n${lines}`)).toContain(message);
+});
+
+test('all errors are listed, and none shows a secret', () => {
+  const text = errorOf(`services:
+  a: { commands: 'run --password hunter2', usr: a }
+  b: { evn: { DB_PASSWORD: hunter2 } }
+  c: { chek: 'http://user:hunter2@localhost/' }`);
+  expect(text.match(/error:/g)).toHaveLength(3);
+  expect(text).not.toContain('hunter2');
+});
+
+test('the schema accepts a valid file, and no unknown or misplaced option', () => {
+  const isValid = new Ajv2020({ strictTypes: false }).compile(stackSchema);
+  expect(isValid(parse(example))).toBe(true);
+  for (const entry of [{ unit: 'a' }, { postgresql: {} }, { postgresql: {}, ip: '10.0.0.1', units: 'a' }])
+    expect(isValid({ services: { entry } })).toBe(false);
+});
