@@ -1,14 +1,7 @@
 /** Describes an event in one short line, for logs and notifications. */
 import type { ResourceNames } from '@systole/api/resource-names';
-import {
-  diskHealthAttribute,
-  parseDiskHealth,
-  procedureAttribute,
-  replicaOfAlert,
-  resilienceAttribute,
-} from '@systole/crm';
 import { declaredDown, describeOutcome, isOnlyByWatchdog } from '@systole/kernel';
-import { maskValue, parseReplication, plainIds, unreachableAlertPrefix } from '@systole/cib';
+import { maskValue, nodeFacts, parseReplication, plainIds, subjectOfFact } from '@systole/cib';
 import type { NotifiableEvent } from './notifiable-event.ts';
 
 /** Names every resource by its ID. */
@@ -19,7 +12,7 @@ export function replicaChange(
   names: ResourceNames = plainIds,
 ): { readonly resource: string; readonly text: string; readonly isOver: boolean } | undefined {
   if (event.kind !== 'attribute') return undefined;
-  const resource = replicaOfAlert(event.name);
+  const resource = subjectOfFact(nodeFacts.replica, event.name);
   const { state, cause } = parseReplication(event.value ?? undefined) ?? {};
   if (resource === undefined || state === undefined) return undefined;
   const problem = `${state === 'invalid' ? 'has an invalid replication report' : 'is broken'}${cause === undefined ? '' : `: ${cause}`}`;
@@ -35,8 +28,9 @@ export function replicaChange(
 export function reachabilityChange(
   event: NotifiableEvent,
 ): { readonly resource: string; readonly text: string; readonly isOver: boolean } | undefined {
-  if (event.kind !== 'attribute' || !event.name.startsWith(unreachableAlertPrefix)) return undefined;
-  const resource = event.name.slice(unreachableAlertPrefix.length);
+  if (event.kind !== 'attribute') return undefined;
+  const resource = subjectOfFact(nodeFacts.unreachable, event.name);
+  if (resource === undefined) return undefined;
   const text = event.value ?? `${resource} is no longer reported as unreachable on ${event.node}`;
   return { resource, text, isOver: event.value === null };
 }
@@ -65,11 +59,12 @@ export function describeEvent(event: NotifiableEvent, names: ResourceNames = pla
       return event.isOver ? `${name} is running again` : `${name} should be running but is not available on any node`;
     }
     case 'attribute':
-      if (event.name === procedureAttribute) return event.value ?? 'the stopped procedure was resumed or cancelled';
-      if (event.name === resilienceAttribute)
+      if (event.name === nodeFacts.procedure.name)
+        return event.value ?? 'the stopped procedure was resumed or cancelled';
+      if (event.name === nodeFacts.resilience.name)
         return event.value ?? 'the cluster survives the loss of any one node again';
-      if (event.name === diskHealthAttribute) {
-        const health = parseDiskHealth(event.value);
+      if (event.name === nodeFacts.diskHealth.name) {
+        const health = nodeFacts.diskHealth.schema.decode(event.value ?? '');
         return health === undefined ? `the state disk of ${node} has recovered` : `${node}: ${health.description}`;
       }
       return (

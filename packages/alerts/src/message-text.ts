@@ -3,8 +3,8 @@
  * operations are grouped into one line per node, so that a failover of many resources stays readable.
  */
 import type { ResourceNames } from '@systole/api/resource-names';
-import { diskHealthAttribute, leadsToFencing, notedCause, procedureAttribute, resilienceAttribute } from '@systole/crm';
-import { type Cib, commandFor, fencingFailures, plainIds, reachabilityIn, whyNotFenced } from '@systole/cib';
+import { leadsToFencing, notedCause } from '@systole/crm';
+import { type Cib, commandFor, fencingFailures, nodeFacts, plainIds, reachabilityIn, whyNotFenced } from '@systole/cib';
 import {
   confirmedManually,
   declaredDown,
@@ -194,9 +194,9 @@ function problemsOf(event: NotifiableEvent): Problems {
     case 'outage':
       return lasting(`outage/${event.resource}`, event.isOver);
     case 'attribute':
-      if (event.name === procedureAttribute) return lasting('procedure', event.value === null);
-      if (event.name === resilienceAttribute) return lasting('resilience', event.value === null);
-      return event.name === diskHealthAttribute ? lasting(`disk/${event.node}`, event.value === null) : {};
+      if (event.name === nodeFacts.procedure.name) return lasting('procedure', event.value === null);
+      if (event.name === nodeFacts.resilience.name) return lasting('resilience', event.value === null);
+      return event.name === nodeFacts.diskHealth.name ? lasting(`disk/${event.node}`, event.value === null) : {};
     case 'resource':
       return {};
   }
@@ -282,11 +282,11 @@ function lineOf(event: NotifiableEvent, { cib, hasQuorum, incidentOf, names = pl
       };
     }
     case 'attribute':
-      if (event.name === procedureAttribute && event.value !== null)
+      if (event.name === nodeFacts.procedure.name && event.value !== null)
         return { level: 'error', text: describeEvent(event) };
-      if (event.name === resilienceAttribute && event.value !== null)
+      if (event.name === nodeFacts.resilience.name && event.value !== null)
         return { level: 'warning', text: describeEvent(event), advice: 'for details: systole resilience' };
-      if ((event.name === diskHealthAttribute && event.value !== null) || replicaChange(event)?.isOver === false)
+      if ((event.name === nodeFacts.diskHealth.name && event.value !== null) || replicaChange(event)?.isOver === false)
         return { level: 'warning', text: describeEvent(event, names), advice: 'for details: systole status' };
       return { level: 'info', text: describeEvent(event, names) };
   }

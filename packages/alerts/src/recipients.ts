@@ -1,14 +1,13 @@
 /** Reads the recipients of alerts from the configuration, each with the settings that currently apply to it. */
-import { diskHealthAttribute, procedureAttribute, replicaOfAlert, resilienceAttribute } from '@systole/crm';
 import {
   type Alert,
   alertMeta,
   type AttributeSet,
   type Configuration,
+  factNamed,
   optionValue,
   references,
   type RuleContext,
-  unreachableAlertPrefix,
   valuesOf,
 } from '@systole/cib';
 import type { Epoch } from '@systole/kernel';
@@ -77,11 +76,11 @@ function isSelected({ select }: Alert, event: NotifiableEvent): boolean {
     case 'resource':
     case 'outage':
       return resources || !isAny;
-    case 'attribute':
-      if ([diskHealthAttribute, procedureAttribute, resilienceAttribute].includes(event.name)) return nodes || !isAny;
-      if (replicaOfAlert(event.name) !== undefined || event.name.startsWith(unreachableAlertPrefix))
-        return resources || !isAny;
+    case 'attribute': {
+      const { alerts } = factNamed(event.name) ?? {};
+      if (alerts !== undefined) return { nodes, resources }[alerts] || !isAny;
       return attributes?.length === 0 || attributes?.some(({ name }) => name === event.name) === true;
+    }
   }
 }
 

@@ -1,5 +1,6 @@
 /** Decides when an event is worth a message of its own, and how long the others wait for a summary. */
-import { diskHealthAttribute, leadsToFencing, procedureAttribute, resilienceAttribute } from '@systole/crm';
+import { nodeFacts } from '@systole/cib';
+import { leadsToFencing } from '@systole/crm';
 import { elapsed, type Instant, later } from '@systole/kernel';
 import { replicaChange } from './describe-event.ts';
 import type { NotifiableEvent } from './notifiable-event.ts';
@@ -26,8 +27,8 @@ export function urgencyOf(event: NotifiableEvent): Urgency {
     case 'attribute': {
       const replica = replicaChange(event);
       if (replica !== undefined) return replica.isOver ? 'routine' : 'weakness';
-      if (event.name === procedureAttribute) return event.value === null ? 'routine' : 'urgent';
-      if (event.name !== diskHealthAttribute && event.name !== resilienceAttribute) return 'urgent';
+      if (event.name === nodeFacts.procedure.name) return event.value === null ? 'routine' : 'urgent';
+      if (event.name !== nodeFacts.diskHealth.name && event.name !== nodeFacts.resilience.name) return 'urgent';
       return event.value === null ? 'routine' : 'weakness';
     }
   }

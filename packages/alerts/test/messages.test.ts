@@ -2,8 +2,8 @@
  * Which member sends a built-in notification, when, and with what content. All members see the same events in the same
  * order.
  */
-import { type Alert, type Cib, emptyCib, type OperationRecord } from '@systole/cib';
-import { type AlertEvent, resilienceAttribute } from '@systole/crm';
+import { type Alert, type Cib, emptyCib, nodeFacts, type OperationRecord } from '@systole/cib';
+import type { AlertEvent } from '@systole/crm';
 import { epoch, instant } from '@systole/kernel';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -350,7 +350,7 @@ describe('a receiver that does not respond', () => {
 describe('by default', () => {
   const failedMonitor = { operation: 'monitor', intervalMs: 10_000, exitCode: 7 };
   const weakPoint = (value: string | null) =>
-    ({ kind: 'attribute', node: 'n2', name: resilienceAttribute, value }) as const;
+    ({ kind: 'attribute', node: 'n2', name: nodeFacts.resilience.name, value }) as const;
 
   /** Drains a node, reboots it for three minutes, and lets it rejoin. */
   function reboot(members: Members, node: string, others: readonly string[], moved: readonly string[]): void {

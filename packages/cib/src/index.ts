@@ -182,6 +182,8 @@ export * from './configuration/local-data.ts';
 export * from './configuration/reachability.ts';
 export * from './configuration/constraint-purpose.ts';
 export { isUnmarkedAddressGroup } from './configuration/service-inference.ts';
+export * from './configuration/node-facts.ts';
+export * from './configuration/published-facts.ts';
 export * from './configuration/service-marks.ts';
 export { addressAgentTypes, attractionsOf } from './configuration/service-members.ts';
 export {

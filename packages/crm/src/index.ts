@@ -24,7 +24,6 @@ export { mayReceive } from './status/open-migrations.ts';
 export { leadsToFencing } from './status/fencing-failures.ts';
 export { absenceCause, notedCause } from './status/fencing-causes.ts';
 export {
-  attributeChanges,
   hasHistory,
   isInMaintenance,
   isJoined,
@@ -44,10 +43,6 @@ export { notedCopies, secondCopies } from './status/second-copies.ts';
 export { type Ordered, withCommandsPending } from './dc/in-flight.ts';
 export { removedNodes } from './status/removed-nodes.ts';
 export { isUnguarded, persistentNodeStates } from './status/unguarded.ts';
-export { type DiskHealth, diskHealthAttribute, formatDiskHealth, parseDiskHealth } from './status/disk-health.ts';
-export { replicaAlertAttribute, replicaOfAlert } from './status/replica-attribute.ts';
-export { resilienceAttribute } from './status/resilience-attribute.ts';
-export { procedureAttribute } from './status/procedure-attribute.ts';
 export { compareRanks, type Rank, rankIn } from './contract/rank.ts';
 export { runsWithoutQuorum } from './status/watchdogs.ts';
 export { leasesOf } from './status/leases.ts';

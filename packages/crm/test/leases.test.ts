@@ -1,12 +1,5 @@
 /** The DC waits for a lost node's lease, and that node does not rejoin after a takeover. */
-import {
-  type Cib,
-  emptyCib,
-  hasLeaseExpired,
-  leasesAttribute,
-  type ResourceHistory,
-  soleCopyRecord,
-} from '@systole/cib';
+import { type Cib, emptyCib, hasLeaseExpired, nodeFacts, type ResourceHistory, soleCopyRecord } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { fastWiki, wikiLease } from '../../../test/support/fast-failover.ts';
 import { configured } from '../../diagnostics/test/support.ts';
@@ -43,7 +36,7 @@ function withoutN1(quorum?: object, lease: string | null = wikiLease): Bus {
   for (const name of all) bus.add(name, { state: { cib, records: [] }, lineage: 0 });
   bus.give('n1', { type: 'lrmReady', history: running });
   view(bus, all);
-  bus.say('n1', { type: 'attributes', node: 'n1', values: { [leasesAttribute]: lease } });
+  bus.say('n1', { type: 'attributes', node: 'n1', values: { [nodeFacts.leases.name]: lease } });
   bus.run();
   view(bus, survivors, quorum);
   return bus;
@@ -157,7 +150,12 @@ test('an expiry is announced once, however long its delivery takes', () => {
 
 test('a withdrawal reaches all members before its node may end the guard', () => {
   const bus = withoutN1();
-  const request = { type: 'setAttributes', node: 'n2', values: { [leasesAttribute]: null }, isPrivate: true } as const;
+  const request = {
+    type: 'setAttributes',
+    node: 'n2',
+    values: { [nodeFacts.leases.name]: null },
+    isPrivate: true,
+  } as const;
   bus.give('n2', { type: 'request', requestId: 'withdrawal', request });
   expect(bus.effects('n2', 'send').at(-1)).toMatchObject({ service: 'safe', message: { type: 'attributes' } });
 });

@@ -1,4 +1,4 @@
-import { addressHoldPrefix, healthName, repeatedFailureName, unclaimedAddress } from '@systole/cib';
+import { healthName, nodeFacts, repeatedFailureName } from '@systole/cib';
 import { Draft } from '@systole/language/draft/draft';
 import { withMovedResource } from '@systole/language/edits/move';
 import { applyTransition, inject } from '@systole/pe';
@@ -46,7 +46,7 @@ function flap(cluster: Scenario, node: string, health?: 'failing'): Scenario {
 }
 
 function findUnclaimed(cluster: Scenario, node: string): Scenario {
-  const pairs = [{ id: 'free', name: `${unclaimedAddress.prefix}ip`, value: unclaimedAddress.value }];
+  const pairs = [{ id: 'free', name: `${nodeFacts.unclaimedAddress.name}ip`, value: 'unclaimed' }];
   return cluster.editNode(node, (state) => ({ ...state, transientAttributes: [{ id: 'own', pairs }] }));
 }
 
@@ -159,7 +159,7 @@ test.for([
   ['asking', 'n1'],
   ['served 02:00:00:00:00:01', 'n2'],
 ] as const)('a holder that reports "%s" leaves the address on %s', ([hold, node]) => {
-  const attributes = [{ id: 'holds', pairs: [{ id: 'hold', name: `${addressHoldPrefix}ip`, value: hold }] }];
+  const attributes = [{ id: 'holds', pairs: [{ id: 'hold', name: `${nodeFacts.addressHold.name}ip`, value: hold }] }];
   const cluster = running(service()).editNode('n1', (state) => ({ ...state, transientAttributes: attributes }));
   expect(address(cluster)).toBe(node);
 });

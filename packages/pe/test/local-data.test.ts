@@ -1,5 +1,5 @@
 /** A service with data on a local disk runs on that node, or waits for it. */
-import { localDataPrefix } from '@systole/cib';
+import { nodeFacts } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { next, running } from './support/running.ts';
 
@@ -8,7 +8,8 @@ const site = 'primitive ip ocf:test:ip\nprimitive wiki ocf:test:wiki\ngroup site
 /** The service is started, and these nodes report when they last ran it. */
 function changesWith(startedAt: Readonly<Record<string, number>>, script = ''): readonly string[] {
   const cluster = running(`${site}\nproperty stop-all-resources=true`);
-  for (const [node, time] of Object.entries(startedAt)) cluster.setAttribute(node, `${localDataPrefix}wiki`, `${time}`);
+  for (const [node, time] of Object.entries(startedAt))
+    cluster.setAttribute(node, `${nodeFacts.localData.name}wiki`, `${time}`);
   return next(cluster.configure(`property stop-all-resources=false\n${script}`)).changes;
 }
 
@@ -34,7 +35,7 @@ test.for(['node n2 attributes standby=on', 'location ban site -inf: n2'])('with 
 test('the recorded node counts, whatever the nodes report', () => {
   const cluster = running(`${bound}\nproperty stop-all-resources=true`).setAttribute(
     'n3',
-    `${localDataPrefix}wiki`,
+    `${nodeFacts.localData.name}wiki`,
     '1000',
   );
   expect(next(cluster.configure('property stop-all-resources=false')).changes).toEqual(startsOn('n2'));
@@ -52,14 +53,14 @@ test.for([
 
 test('a running service is not moved back to older data', () => {
   const cluster = running('primitive wiki ocf:test:wiki meta resource-stickiness=0');
-  expect(next(cluster.setAttribute('n3', `${localDataPrefix}wiki`, '1000')).changes).toEqual([]);
+  expect(next(cluster.setAttribute('n3', `${nodeFacts.localData.name}wiki`, '1000')).changes).toEqual([]);
 });
 
 test('an address that failed attempts have left on another node does not keep the service there', () => {
   const cluster = running(`${site}\nlocation l wiki rule -inf: not_defined repaired`);
   expect(next(cluster).changes).toEqual([]);
   for (const node of ['n1', 'n2', 'n3']) cluster.setAttribute(node, 'repaired', '1');
-  expect(next(cluster.setAttribute('n3', `${localDataPrefix}wiki`, '1000')).changes).toEqual([
+  expect(next(cluster.setAttribute('n3', `${nodeFacts.localData.name}wiki`, '1000')).changes).toEqual([
     ...startsOn('n3'),
     'stop ip n1',
   ]);

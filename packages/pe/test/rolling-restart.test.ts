@@ -1,9 +1,9 @@
 import {
   changeToCheck,
   healthName,
+  nodeFacts,
   pendingOperations,
   type Reachability,
-  reachabilityPrefix,
   restartCheckPrefix,
 } from '@systole/cib';
 import { checkNeededServices } from '@systole/diagnostics/questions/blocked-restart';
@@ -547,7 +547,7 @@ describe('the verdict of the client probes', () => {
   function publish(cluster: Scenario, node: string, verdict: Reachability): Scenario {
     const calls = callsOf(cluster.cib.status, ['app']).filter((one) => one.startsWith(`${node}:`));
     const callId = Math.max(...calls.map((one) => Number(one.split(':')[1])));
-    return cluster.setAttribute(node, `${reachabilityPrefix}web`, JSON.stringify({ ...verdict, callId }));
+    return cluster.setAttribute(node, `${nodeFacts.reachability.name}web`, JSON.stringify({ ...verdict, callId }));
   }
   const probed = (): Scenario => ['n1', 'n2', 'n3'].reduce((one, node) => publish(one, node, reachable), established());
   /** The first standby has been up for its minimum uptime, and still has the verdict on its earlier start. */

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { localDataPrefix } from '@systole/cib';
+import { nodeFacts } from '@systole/cib';
 import { nextAttempt, selfHealingGroup, type TransitionAction } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { configured } from '../../diagnostics/test/support.ts';
@@ -132,7 +132,7 @@ describe('retrying', () => {
   describe.each(['primitive', 'after its address'] as const)('with local data: %s', (shape) => {
     /** It has failed to start for this long. */
     function failedEverywhere(seconds: number): Scenario {
-      const cluster = crash(healing(shapes[shape]).setAttribute('n1', `${localDataPrefix}app`, '1000'), 'n1');
+      const cluster = crash(healing(shapes[shape]).setAttribute('n1', `${nodeFacts.localData.name}app`, '1000'), 'n1');
       // Simulated results are dated a second apart, so faster actions would fail in the future.
       run(cluster, seconds, failing('start', 1), 1);
       while (next(cluster).actions.length > 0) run(cluster, 1, failing('start', 1), 1);

@@ -1,14 +1,9 @@
-/** The health of the members' state disks, and whether enough of them could store a change now. */
-import type { Cib } from '@systole/cib';
-import { type DiskHealth, diskHealthAttribute, nodeState, parseDiskHealth, transientAttributes } from '@systole/crm';
+/** Whether enough of the members' state disks could store a change now. */
 import type { Instant } from '@systole/kernel';
 import { enoughVotes, quorumRules } from '@systole/quorum';
 import type { ClusterNode } from '@systole/node';
 import { whyNotStorable } from './resilience/storable.ts';
 import type { StatusSources } from './status-sources.ts';
-
-export const diskHealthOf = (cib: Cib, node: string): DiskHealth | undefined =>
-  parseDiskHealth(transientAttributes(nodeState(cib, node)).get(diskHealthAttribute));
 
 /** Why the current members could not store a change, if that is the case. */
 export const changesRefused = ({ node, isQuorum }: Pick<StatusSources, 'node' | 'isQuorum'>): string | undefined =>

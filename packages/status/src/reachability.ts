@@ -1,6 +1,6 @@
 /** The verdicts of the client probes, with the place of each floating address. */
 import type { ReachabilityRow, StatusReport } from '@systole/api';
-import { addressHoldPrefix, type Cib, describeUnreachable, parseAddressHold, reachabilityIn } from '@systole/cib';
+import { type Cib, describeUnreachable, nodeFacts, reachabilityIn, readFacts, transientAttributes } from '@systole/cib';
 import type { Service } from '@systole/pe/services';
 import { serviceDefinitions } from '@systole/services/state/service-rows';
 
@@ -23,9 +23,7 @@ export function reachabilityRows(cib: Cib, resources: StatusReport['resources'])
 export function isCutOffFromServer({ status: { nodes } }: Cib): boolean {
   const members = nodes.filter(({ inCluster }) => inCluster === 'true');
   if (members.length !== 1) return false;
-  return members
-    .flatMap(({ transientAttributes }) => transientAttributes.flatMap(({ pairs }) => pairs))
-    .some(({ name = '', value }) => name.startsWith(addressHoldPrefix) && parseAddressHold(value)?.kind === 'served');
+  return readFacts(transientAttributes(members[0]), nodeFacts.addressHold).some(([, { kind }]) => kind === 'served');
 }
 
 const outagesByCib = new WeakMap<Cib, ReadonlyMap<string, string>>();

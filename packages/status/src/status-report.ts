@@ -2,18 +2,16 @@
 import type { StatusReport } from '@systole/api';
 import { namesIn, type ResourceNames } from '@systole/api/resource-names';
 import {
-  addressHoldPrefix,
   type Cib,
   describeAddressHold,
   describeLinkProblem,
   formatVersion,
   isHarmlessTwice,
-  linkProblemPrefix,
-  parseAddressHold,
+  nodeFacts,
   parseBoolean,
-  parseLinkProblem,
   policyInput,
   proceduresIn,
+  readFacts,
   resourceIdOf,
   storedProcedures,
   unmetChecks,
@@ -27,23 +25,19 @@ import { defined, printable, sh } from '@systole/kernel';
 import { version } from '@systole/kernel/version';
 import { type ClusterState, hotStandbysIn, impairedStandbysIn, readClusterState, reportRolls } from '@systole/pe';
 import { alertFailures } from './alert-failures.ts';
-import { changesRefused, diskHealthOf } from './disk-problems.ts';
-import { diskProblemOf } from './resilience/storable.ts';
+import { changesRefused } from './disk-problems.ts';
 import { failedDeploys } from './failed-deploys.ts';
 import { fencingRow, fencingRows } from './fencing-rows.ts';
 import { lockspaceRows } from './lockspace-rows.ts';
-import { machineWarningsOf } from './machine-warnings.ts';
 import { deviceProblems, peerFacts, quorumReport } from './messaging-facts.ts';
-import { nameProblemOf } from './name-problems.ts';
+import { publishedProblemsOf } from './node-problems.ts';
 import { asObserved, ticketMessages } from './observed.ts';
 import { outdatedCopies } from './outdated-copies.ts';
-import { pendingRestartOf } from './pending-restart.ts';
 import { policyMessages } from './policy-problems.ts';
 import { reachabilityRows } from './reachability.ts';
 import { readinessIn } from './resilience/readiness.ts';
 import { failureRows, nodeRows } from './status-rows.ts';
 import type { StatusSources } from './status-sources.ts';
-import { uncleanRebootOf } from './unclean-reboots.ts';
 import { watchdogProblemOf } from './watchdog-problems.ts';
 import { withheldFencing } from './withheld-fencing.ts';
 
@@ -90,12 +84,7 @@ export function readCib(
         outdatedUnits,
         unitHazards,
         isRebootRequired,
-        diskProblem: diskProblemOf(cib, name),
-        disk: diskHealthOf(cib, name),
-        ...machineWarningsOf(cib, name),
-        dnsProblem: nameProblemOf(cib, name),
-        pendingRestart: pendingRestartOf(cib, name),
-        uncleanReboot: uncleanRebootOf(cib, name),
+        ...publishedProblemsOf(cib, name),
         watchdogProblem: watchdogProblemOf(cib, name),
       });
     }),
@@ -147,23 +136,19 @@ const splitBrains = (cib: Cib, now: number): NonNullable<StatusReport['ranTwice'
 /** One warning for each interface, however many floating addresses use it. */
 const linkProblems = ({ nodes }: ClusterState, names: ResourceNames): StatusReport['messages'] =>
   nodes.flatMap((node) => {
-    const reported = [...node.attributes].filter(([name]) => node.isOnline && name.startsWith(linkProblemPrefix));
-    return [...Map.groupBy(reported, ([, value]) => value)].flatMap(([value, attributes]) => {
-      const problem = parseLinkProblem(value);
-      if (problem === undefined) return [];
-      const [first, ...others] = attributes.map(([name]) => names.of(name.slice(linkProblemPrefix.length)));
+    const reported = node.isOnline ? readFacts(node.attributes, nodeFacts.linkProblem) : [];
+    return [...Map.groupBy(reported, ([, problem]) => describeLinkProblem(problem))].flatMap(([problem, alike]) => {
+      const [first, ...others] = alike.map(([id]) => names.of(id));
       const what = `${first}${others.length === 0 ? '' : ` and ${others.length} more`}`;
-      const text = `${node.name} cannot serve ${what}: ${describeLinkProblem(problem)}; this clears when the link is back`;
+      const text = `${node.name} cannot serve ${what}: ${problem}; this clears when the link is back`;
       return [{ level: 'warning', text } as const];
     });
   });
 
 const yieldedAddresses = ({ nodes }: ClusterState, names: ResourceNames): StatusReport['messages'] =>
   nodes.flatMap(({ name, isOnline, attributes }) =>
-    [...attributes].flatMap(([attribute, value]) => {
-      const hold = isOnline && attribute.startsWith(addressHoldPrefix) ? parseAddressHold(value) : undefined;
-      if (hold?.kind !== 'served') return [];
-      const resource = attribute.slice(addressHoldPrefix.length);
+    readFacts(attributes, nodeFacts.addressHold).flatMap(([resource, hold]) => {
+      if (!isOnline || hold.kind !== 'served') return [];
       const text = `${name} does not take ${names.of(resource)}: ${describeAddressHold(hold)}; if clients get no response, check the network and firewall of that host, or power it off`;
       return [{ level: 'warning', text } as const];
     }),

@@ -1,6 +1,6 @@
 /** The status gives no assurance that it has not earned, and no advice that would make things worse. */
 import type { Resilience, StatusReport } from '@systole/api';
-import type { Cib } from '@systole/cib';
+import { type Cib, nodeFacts } from '@systole/cib';
 import { strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { describe, expect, test } from 'vitest';
@@ -11,7 +11,6 @@ import { analyzeLosses } from '../src/resilience/losses.ts';
 import { risksOf } from '../src/resilience/risks.ts';
 import { summarizeLosses } from '../src/resilience/summary.ts';
 import type { UnreadyBundle } from '../src/resilience/unready-bundles.ts';
-import { formatProblems, standbyProblemsAttribute } from '../src/standby/published-problems.ts';
 import { cluster, factsOf, fence, names, present, web } from './resilience-support.ts';
 
 async function analyze(cib: Cib, more: Partial<LossFacts> = {}): Promise<Resilience> {
@@ -74,7 +73,9 @@ describe('a replica of a bundle', () => {
   function withFailedCheck(cib: Cib): Cib {
     const primitives = ['web-podman-0', 'web-podman-1', 'web-ip-10.0.0.1', 'web-ip-10.0.0.2'];
     const problem = { kind: 'command', resource: 'web', node: 'n1', text: 'no image on n1', fix: 'pull it' } as const;
-    const values = { [standbyProblemsAttribute]: formatProblems([{ ...problem, primitives }]) };
+    const values = {
+      [nodeFacts.standbyProblems.name]: nodeFacts.standbyProblems.schema.encode([{ ...problem, primitives }]) ?? null,
+    };
     return withAttributeUpdate(cib, { node: 'n1', values });
   }
 

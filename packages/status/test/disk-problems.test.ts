@@ -1,6 +1,7 @@
+import { nodeFacts } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { quorumOn } from '../src/disk-problems.ts';
-import { diskProblemAttribute, whyNotStorable } from '../src/resilience/storable.ts';
+import { whyNotStorable } from '../src/resilience/storable.ts';
 import { OneNode } from '../../daemon/test/http/one-node.ts';
 
 const full = 'the disk under /state is full';
@@ -13,7 +14,7 @@ test('a change that no disk can store is rejected immediately, and the status sa
     return client.change({ base: version, edits: [{ type: 'insert', path: ['configuration', 'options'], value }] });
   };
   const tell = (problem: string | null) =>
-    client.setAttributes({ node: 'n1', values: { [diskProblemAttribute]: problem } });
+    client.setAttributes({ node: 'n1', values: { [nodeFacts.diskProblem.name]: problem } });
 
   await tell(full);
   await expect(change()).rejects.toMatchObject({ code: 'refused', message: expect.stringContaining(`n1: ${full}`) });
@@ -36,7 +37,9 @@ test('a change that a quorum of disks can store is accepted on any node', () => 
         id: name,
         name,
         history: [],
-        transientAttributes: failing.includes(name) ? [{ pairs: [{ name: diskProblemAttribute, value: full }] }] : [],
+        transientAttributes: failing.includes(name)
+          ? [{ pairs: [{ name: nodeFacts.diskProblem.name, value: full }] }]
+          : [],
       })),
     },
   });

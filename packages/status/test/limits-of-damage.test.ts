@@ -1,14 +1,9 @@
 /** What the status reports when fencing is withheld or the policy engine fails. */
-import { type Cib, emptyCib, fencingFailuresAttribute, formatFencingFailures } from '@systole/cib';
+import { type Cib, emptyCib, fencingFailuresAttribute, formatFencingFailures, nodeFacts } from '@systole/cib';
 import { epoch, instant } from '@systole/kernel';
 import { expect, test } from 'vitest';
 import { composeMessage } from '../../alerts/src/message-text.ts';
-import {
-  policyMessages,
-  policyProblemAttribute,
-  UnfinishedSearch,
-  unfinishedSearchAttribute,
-} from '../src/policy-problems.ts';
+import { policyMessages, UnfinishedSearch } from '../src/policy-problems.ts';
 
 const withAttribute = (name: string, value: string): Cib => ({
   ...emptyCib,
@@ -16,7 +11,7 @@ const withAttribute = (name: string, value: string): Cib => ({
 });
 
 test('status reports the failing policy engine of the DC, and not that of a former DC', () => {
-  const cib = withAttribute(policyProblemAttribute, 'no decision within 30 s, so its thread was replaced');
+  const cib = withAttribute(nodeFacts.policyProblem.name, 'no decision within 30 s, so its thread was replaced');
   expect(policyMessages(cib, 'n1')).toEqual([
     {
       level: 'error',
@@ -31,7 +26,7 @@ test('status reports a recovery search that stays unfinished for 30 seconds, unt
   const note = (seconds: number, ...ids: readonly string[]) => search.note(ids, instant(seconds * 1000));
   expect([note(0, 'a'), note(25), note(30, 'a'), note(55, 'a')]).toEqual([undefined, undefined, undefined, undefined]);
   expect([note(60, 'a', 'b'), note(65, 'c'), note(90, 'c'), note(95)]).toEqual(['a, b', 'a, b', 'c', undefined]);
-  expect(policyMessages(withAttribute(unfinishedSearchAttribute, 'a, b'), 'n1')).toEqual([
+  expect(policyMessages(withAttribute(nodeFacts.unfinishedSearch.name, 'a, b'), 'n1')).toEqual([
     { level: 'warning', text: expect.stringContaining('recovery of a, b is delayed') as string },
   ]);
 });

@@ -1,7 +1,7 @@
 /** What the verdicts of the client probes mean for the status, the availability record and the policy engine. */
 import type { StatusReport } from '@systole/api';
 import { serviceRemark } from '@systole/api/service-rows';
-import { addressHoldPrefix, type Cib, policyInput, type Reachability, reachabilityPrefix } from '@systole/cib';
+import { type Cib, nodeFacts, policyInput, type Reachability } from '@systole/cib';
 
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { uncountedDowntime } from '@systole/diagnostics/findings/unreachable-services';
@@ -35,7 +35,9 @@ const neverAnswered = { state: 'unverified', reason: 'only-others-reached', isAv
 const judged = (verdicts: Readonly<Record<string, Reachability>>, cib = web): Cib =>
   Object.entries(verdicts).reduce(
     (before, [node, verdict]) =>
-      withAttributes(before, node, { [`${reachabilityPrefix}web`]: JSON.stringify({ ...verdict, callId: 1000 }) }),
+      withAttributes(before, node, {
+        [`${nodeFacts.reachability.name}web`]: JSON.stringify({ ...verdict, callId: 1000 }),
+      }),
     cib,
   );
 
@@ -127,7 +129,7 @@ test('the status claims only the ports that have answered', () => {
 });
 
 test('a lone member that yields an address cannot judge availability', () => {
-  const yielding = withAttributes(web, 'n2', { [`${addressHoldPrefix}web-ip`]: 'served 52:54:00:8b:06:c7' });
+  const yielding = withAttributes(web, 'n2', { [`${nodeFacts.addressHold.name}web-ip`]: 'served 52:54:00:8b:06:c7' });
   const alone = ({ status, ...cib }: Cib): Cib => ({
     ...cib,
     status: { ...status, nodes: status.nodes.filter(({ name }) => name === 'n2') },

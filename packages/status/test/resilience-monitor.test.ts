@@ -1,5 +1,5 @@
 import type { ResiliencePreviewRequest, StatusReport } from '@systole/api';
-import { type Cib, diff } from '@systole/cib';
+import { type Cib, diff, nodeFacts } from '@systole/cib';
 import { predict } from '@systole/diagnostics/decision/stranded-services';
 import { instant } from '@systole/kernel';
 import type { ClusterNode } from '@systole/node';
@@ -7,9 +7,7 @@ import { inject } from '@systole/pe';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { withAttributes } from '../../crm/src/status/node-state.ts';
 import { pendingFenceChecks } from '../src/resilience/fence-checks.ts';
-import { readinessAttribute } from '../src/resilience/readiness.ts';
 import { ResilienceMonitor } from '../src/resilience-monitor.ts';
-import { standbyProblemsAttribute } from '../src/standby/published-problems.ts';
 import type { StatusSources } from '../src/status-sources.ts';
 import { cluster, edited, factsOf, fence, names, present, web } from './resilience-support.ts';
 
@@ -19,7 +17,7 @@ function withFenceChecksPassed(cib: Cib): Cib {
   const byMember = Map.groupBy(pendingFenceChecks(factsOf(cib)), ({ member }) => member);
   return [...byMember].reduce((before, [member, checks]) => {
     const fenceChecks = Object.fromEntries(checks.map(({ id }) => [id, 'ok']));
-    return withAttributes(before, member, { [readinessAttribute]: JSON.stringify({ fenceChecks }) });
+    return withAttributes(before, member, { [nodeFacts.readiness.name]: JSON.stringify({ fenceChecks }) });
   }, cib);
 }
 
@@ -156,7 +154,7 @@ test('no prediction is made while an unclean node blocks recovery', async () => 
 test('the results of the standby checks need no prediction', async () => {
   const failed = { kind: 'command', node: 'n2', resource: 'web', primitives: ['web'], text: 'the test failed' };
   const tolerated = { ...failed, kind: 'files', toleratedUntil: present.now + 1000 };
-  const attributes = { [standbyProblemsAttribute]: JSON.stringify([failed, tolerated]) };
+  const attributes = { [nodeFacts.standbyProblems.name]: JSON.stringify([failed, tolerated]) };
   const { monitor, asked } = monitorOf(withAttributes(cluster([fence, ...web]), 'n1', attributes));
   expect(await monitor.withoutAnalysis()).toMatchObject({ standbyProblems: [failed], recentDifferences: [tolerated] });
   expect(asked).toEqual([]);

@@ -1,12 +1,12 @@
 import type { Loss } from '@systole/api';
-import { type Cib, type NodeState, reachabilityPrefix } from '@systole/cib';
+import { type Cib, nodeFacts, type NodeState } from '@systole/cib';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { inject } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import type { LossFacts } from '../src/resilience/loss-facts.ts';
 import { analyzeLosses } from '../src/resilience/losses.ts';
-import { formatReadiness, type Readiness } from '../src/resilience/readiness.ts';
+import type { Readiness } from '../src/resilience/readiness.ts';
 import { risksOf } from '../src/resilience/risks.ts';
 import { loweredLosses, summarizeLosses } from '../src/resilience/summary.ts';
 import { cluster, edited, factsOf, fence, names, present, replicated, web } from './resilience-support.ts';
@@ -75,7 +75,7 @@ test.for([
       isAvoided: true,
       callId: 99,
     };
-    const values = { [`${reachabilityPrefix}web`]: JSON.stringify(verdict) };
+    const values = { [`${nodeFacts.reachability.name}web`]: JSON.stringify(verdict) };
     const losses = await analyze(withAttributeUpdate(cib, { node: 'n2', values }));
     expect(losses.slice(0, 3).map((one) => one.isSurvived)).toEqual([isSurvived, true, true]);
   },
@@ -339,7 +339,7 @@ describe('in a pair', () => {
 });
 
 test('a node with nothing to report publishes nothing', () => {
-  expect(formatReadiness({ missing: [], downLinks: [] })).toBeNull();
+  expect(nodeFacts.readiness.schema.encode({ missing: [], downLinks: [] }) ?? null).toBeNull();
 });
 
 test('an offline node that cannot be fenced is named before it blocks a restart of the cluster', async () => {

@@ -1,4 +1,4 @@
-import { type Cib, type Reachability, reachabilityPrefix } from '@systole/cib';
+import { type Cib, nodeFacts, type Reachability } from '@systole/cib';
 import { unreachableSince } from '@systole/diagnostics/outcome/unreachable-instances';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { expect, test } from 'vitest';
@@ -15,7 +15,7 @@ const closed: Reachability = { state: 'unreachable', reason: 'not-listening', ca
 const withVerdict = (verdict: Reachability, callId: number): Cib =>
   withAttributeUpdate(web, {
     node: 'n1',
-    values: { [`${reachabilityPrefix}web`]: JSON.stringify({ ...verdict, callId }) },
+    values: { [`${nodeFacts.reachability.name}web`]: JSON.stringify({ ...verdict, callId }) },
   });
 
 const problems = (before: Cib, verdict: Reachability): readonly string[] =>

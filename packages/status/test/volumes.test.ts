@@ -2,7 +2,7 @@
 import { lint } from '@systole/admission/lint/lint';
 import type { StatusReport } from '@systole/api';
 import { replicationLabel } from '@systole/api/resource-rows';
-import { type Cib, leasesAttribute, soleCopyRecord } from '@systole/cib';
+import { type Cib, nodeFacts, soleCopyRecord } from '@systole/cib';
 import { lost as markLost } from '@systole/crm';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import {
@@ -283,7 +283,7 @@ test.for([
   const configured = edited(copies('in-sync', report), [
     'configure primitive wiki systemd:wiki meta fast-failover=1s op monitor interval=5s',
   ]);
-  const cib = withAttributeUpdate(configured, { node: 'n1', values: { [leasesAttribute]: lease } });
+  const cib = withAttributeUpdate(configured, { node: 'n1', values: { [nodeFacts.leases.name]: lease } });
   const rows = serviceRows(servicesWithData(cib, statusOf(cib).resources), statusOf(cib), present.now);
   const waitsFor = isFast ? 'quorum and a lease of 1s' : 'quorum and fencing';
   expect(rows[0]?.failover).toEqual({ recoveryClass: 'leased', waitsFor, needsFencing: true, reason, isFast });
@@ -302,7 +302,7 @@ test.for([
       'configure primitive wiki systemd:wiki meta fast-failover=1s',
     ]);
     const cib = markLost(
-      withAttributeUpdate(configured, { node: 'n1', values: { [leasesAttribute]: 'wiki,1000' } }),
+      withAttributeUpdate(configured, { node: 'n1', values: { [nodeFacts.leases.name]: 'wiki,1000' } }),
       'n1',
     );
     const services = serviceRows(servicesWithData(cib, statusOf(cib).resources), statusOf(cib), present.now);

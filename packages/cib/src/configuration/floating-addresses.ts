@@ -27,40 +27,13 @@ export interface LinkProblem {
   readonly interface: string;
 }
 
-/** Followed by the id of the primitive. */
-export const linkProblemPrefix = '#link-problem-';
-
-export const formatLinkProblem = (problem: LinkProblem): string => `${problem.kind} ${problem.interface}`;
-
-export function parseLinkProblem(value: string | undefined): LinkProblem | undefined {
-  const [kind = '', name] = value?.split(' ') ?? [];
-  if (name === undefined || !Object.hasOwn(descriptions, kind)) return undefined;
-  return { kind: kind as LinkProblem['kind'], interface: name };
-}
+export const linkProblemKinds = Object.keys(descriptions);
 
 export const describeLinkProblem = (problem: LinkProblem): string =>
   `interface ${problem.interface} ${descriptions[problem.kind]}`;
 
 /** Why a node that may be cut off from a serving partition leaves an address alone. Like a link problem, it is no failure. */
 export type AddressHold = { readonly kind: 'asking' } | { readonly kind: 'served'; readonly hardware: string };
-
-/** Followed by the id of the primitive. */
-export const addressHoldPrefix = '#address-hold-';
-
-/**
- * The attribute by which a node reports that no host outside its partition has a better claim to an address. The prefix
- * is followed by the id of the primitive.
- */
-export const unclaimedAddress = { prefix: '#address-contested-', value: 'unclaimed' } as const;
-
-export const formatAddressHold = (hold: AddressHold): string =>
-  hold.kind === 'served' ? `served ${hold.hardware}` : hold.kind;
-
-export function parseAddressHold(value: string | undefined): AddressHold | undefined {
-  const [kind, hardware] = value?.split(' ') ?? [];
-  if (kind === 'served' && hardware !== undefined) return { kind, hardware };
-  return kind === 'asking' ? { kind } : undefined;
-}
 
 export const describeAddressHold = (hold: AddressHold): string =>
   hold.kind === 'served'

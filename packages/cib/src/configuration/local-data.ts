@@ -3,12 +3,6 @@ import type { Configuration } from '../model/configuration.ts';
 import type { Resource } from '../model/resources.ts';
 import { metaAttribute, unconditionalValues } from '../options/read.ts';
 
-/**
- * Followed by the id of a primitive, the transient attribute of a node that has found its data. The value is the Unix time in
- * milliseconds of its latest start there. It stands in for `data-node` until that has been recorded.
- */
-export const localDataPrefix = '#local-data-';
-
 /** Whether these effective meta attributes allow that a resource has local data. */
 export const mayHaveLocalData = (meta: ReadonlyMap<string, string>): boolean =>
   ['auto', 'local'].includes(metaAttribute(meta, 'data-storage'));

@@ -2,14 +2,6 @@
  * Whether clients can reach an instance of a service. Its own node decides that from its sockets and the other members' probes,
  * and publishes the verdict in a transient attribute. The policy engine, the status and the alerts only read it.
  */
-import { proceduresIn, storedProgress } from '../changes/turn.ts';
-import type { Cib } from '../model/cib.ts';
-
-/** Followed by the name of the service. */
-export const reachabilityPrefix = '#reachability-';
-
-/** Followed by the name of the service. A private attribute with the text of an alert, which exists while the problem lasts. */
-export const unreachableAlertPrefix = '#unreachable-';
 
 /**
  * - `pending`: the probes have no result yet.
@@ -87,41 +79,7 @@ export type ReachabilityVerdict = Reachability & {
   readonly isOnDemand?: true;
 };
 
-/** A value that no daemon wrote is ignored. */
-export function parseReachability(value: string | undefined): ReachabilityVerdict | undefined {
-  if (value?.startsWith('{') !== true) return undefined;
-  try {
-    const verdict = JSON.parse(value) as ReachabilityVerdict;
-    if (verdict.state === 'unreachable') return typeof verdict.cause === 'string' ? verdict : undefined;
-    return verdict.state === 'reachable' || verdict.state === 'unverified' ? verdict : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
 export type InstanceReachability = ReachabilityVerdict & { readonly service: string; readonly node: string };
-
-/**
- * The verdicts of all members. Except for `failed-before`, there is none for an instance that is stopped or fails its health check.
- */
-export const reachabilityIn = ({ status }: Cib): readonly InstanceReachability[] =>
-  status.nodes
-    .filter(({ inCluster }) => inCluster === 'true')
-    .flatMap(({ id, name: node = id, transientAttributes }) =>
-      transientAttributes
-        .flatMap(({ pairs }) => pairs)
-        .flatMap(({ name = '', value }) => {
-          const verdict = name.startsWith(reachabilityPrefix) ? parseReachability(value) : undefined;
-          return verdict === undefined ? [] : { ...verdict, service: name.slice(reachabilityPrefix.length), node };
-        }),
-    );
-
-/** The services on which a procedure has asked for verdicts. The request is part of its progress, so it cannot outlive it. */
-export const servicesUnderTest = ({ status }: Cib): readonly string[] =>
-  proceduresIn(status).flatMap((procedure) => {
-    const { hasEnded, memory } = storedProgress(procedure);
-    return hasEnded === true || procedure.failure !== undefined ? [] : (memory?.probed ?? []);
-  });
 
 export const isPendingVerdict = (verdict: Reachability | undefined): boolean =>
   verdict?.state === 'unverified' && (verdict.reason === 'pending' || verdict.reason === 'paused');

@@ -8,8 +8,6 @@ export interface Lease {
   readonly resources: readonly string[];
 }
 
-/** The transient attribute in which a member publishes its leases. */
-export const leasesAttribute = '#leases';
 /** The fields of a lost node's state that list its leases, before and after they have expired. */
 export const leasesKey = 'systole-leases';
 export const expiredLeasesKey = 'systole-expired-leases';

@@ -5,7 +5,7 @@
  * The installation of a view is enough to know what the previous one did not deliver. Messaging runs in another thread,
  * so its rejections can arrive after the next view is already in use; nothing waits for them.
  */
-import { leasesAttribute } from '@systole/cib';
+import { nodeFacts } from '@systole/cib';
 import type { StepContext } from '@systole/kernel';
 import type { CrmEffect } from '../contract/contract.ts';
 import type { ControllerMessage } from '../contract/messages.ts';
@@ -48,7 +48,7 @@ const serviceOf = (message: ControllerMessage): Send['service'] => {
   if (message.type === 'gaveWay' || message.type === 'change') return 'durable';
   if (message.type === 'perform')
     return message.action.via !== undefined || message.action.operation === 'migrate_to' ? 'safe' : 'agreed';
-  if (message.type === 'attributes') return leasesAttribute in message.values ? 'safe' : 'agreed';
+  if (message.type === 'attributes') return nodeFacts.leases.name in message.values ? 'safe' : 'agreed';
   return message.type === 'relayed' ? 'safe' : 'agreed';
 };
 

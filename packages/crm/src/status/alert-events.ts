@@ -1,13 +1,9 @@
 /** Derives alert events from a delivered message and the CIB changes that it caused. */
-import { type Cib, fencingFailuresAttribute, unreachableAlertPrefix } from '@systole/cib';
+import { type Cib, factNamed, fencingFailuresAttribute, nodeFacts } from '@systole/cib';
 import type { AlertEvent } from '../contract/alert-event.ts';
 import type { DepartedMember } from '../contract/contract.ts';
 import type { ControllerMessage, Position } from '../contract/messages.ts';
 import { causeOfLoss } from '../contract/reports.ts';
-import { diskHealthAttribute } from './disk-health.ts';
-import { procedureAttribute } from './procedure-attribute.ts';
-import { replicaOfAlert } from './replica-attribute.ts';
-import { resilienceAttribute } from './resilience-attribute.ts';
 import { nodeState, transientAttributes } from './node-state.ts';
 import { outageEvents } from './outages.ts';
 import { repeatsKnownFailure } from './retries.ts';
@@ -40,7 +36,7 @@ export function departureEvents(
 /** A departure deletes a node's attributes, which must resolve its alerts. They are raised again if it rejoins with them. */
 const unreachableEvents = (...change: Parameters<typeof changedAttributes>): readonly AlertEvent[] =>
   changedAttributes(...change).filter(
-    (event) => event.kind === 'attribute' && event.name.startsWith(unreachableAlertPrefix),
+    (event) => event.kind === 'attribute' && factNamed(event.name) === nodeFacts.unreachable,
   );
 
 interface Delivery {
@@ -81,13 +77,7 @@ function eventsOf({ from, position, message }: Delivery, part: number, before: C
     case 'attributes': {
       const changed = changedAttributes(before, after, message.node, { from, position });
       if (message.isPrivate !== true) return changed;
-      return changed.filter(
-        (event) =>
-          event.kind === 'attribute' &&
-          ([diskHealthAttribute, procedureAttribute, resilienceAttribute].includes(event.name) ||
-            replicaOfAlert(event.name) !== undefined ||
-            event.name.startsWith(unreachableAlertPrefix)),
-      );
+      return changed.filter((event) => event.kind === 'attribute' && factNamed(event.name)?.alerts !== undefined);
     }
     default:
       return [];

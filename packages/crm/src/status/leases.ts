@@ -5,10 +5,11 @@ import {
   expiredLeasesKey,
   formatLeases,
   type Lease,
-  leasesAttribute,
   leasesKey,
+  nodeFacts,
   type NodeState,
   parseLeases,
+  readFact,
   type ResourceHistory,
   soleCopyOf,
   type Volume,
@@ -24,7 +25,7 @@ export const runningLeases = (state: NodeState | undefined): readonly Lease[] =>
 
 /** The leases that a node has published, whether it is a member or has been lost since. */
 export const leasesOf = (state: NodeState): readonly Lease[] => [
-  ...parseLeases(transientAttributes(state).get(leasesAttribute)),
+  ...(readFact(transientAttributes(state), nodeFacts.leases) ?? []),
   ...runningLeases(state),
 ];
 

@@ -18,11 +18,12 @@ import {
   type Cib,
   clusterOption,
   incarnationKey,
-  leasesAttribute,
   leasesKey,
+  nodeFacts,
   type NodeState,
   parseBoolean,
   type ResourceHistory,
+  transientAttributes,
   unconditionalValues,
   watchdogKey,
 } from '@systole/cib';
@@ -143,7 +144,7 @@ export const lost = (cib: Cib, name: string): Cib =>
   );
 
 function keepingLeases(state: NodeState): NodeState {
-  const leases = transientAttributes(state).get(leasesAttribute);
+  const leases = transientAttributes(state).get(nodeFacts.leases.name);
   return leases === undefined ? state : { ...state, other: { ...state.other, [leasesKey]: leases } };
 }
 
@@ -182,33 +183,12 @@ export const isOutlived = (
 /** Identifies one attribute of one node. */
 export const attributeKey = (node: string, name: string): string => `${node} ${name}`;
 
-/** Transient attributes of a node by name. */
-export function transientAttributes(state: NodeState | undefined): ReadonlyMap<string, string> {
-  const values = new Map<string, string>();
-  for (const { pairs } of state?.transientAttributes ?? []) {
-    for (const { name, value } of pairs) {
-      if (name !== undefined && value !== undefined && !values.has(name)) values.set(name, value);
-    }
-  }
-  return values;
-}
+export { transientAttributes };
 
 export function isInMaintenance(cib: Cib, node: string): boolean {
   const settings = unconditionalValues(cib.configuration.nodes.find(({ name }) => name === node)?.attributes ?? []);
   const value = settings.get('maintenance') ?? transientAttributes(nodeState(cib, node)).get('maintenance');
   return parseBoolean(value ?? '') === true;
-}
-
-/** The update after which `wanted` are a node's only attributes with these prefixes. Undefined if they already are. */
-export function attributeChanges(
-  state: NodeState,
-  prefixes: readonly string[],
-  wanted: ReadonlyMap<string, string>,
-): Readonly<Record<string, string | null>> | undefined {
-  const known = transientAttributes(state);
-  const owned = [...known.keys()].filter((name) => prefixes.some((prefix) => name.startsWith(prefix)));
-  const changed = [...new Set([...owned, ...wanted.keys()])].filter((name) => known.get(name) !== wanted.get(name));
-  return changed.length === 0 ? undefined : Object.fromEntries(changed.map((name) => [name, wanted.get(name) ?? null]));
 }
 
 /** Sets transient attributes, deleting those that are null. An attribute keeps its position when its value changes. */

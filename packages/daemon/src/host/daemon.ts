@@ -8,7 +8,7 @@
  * check it in shared memory at the moment they are taken (`isQuorumHeldNow`).
  */
 import { setTimeout as setTimeoutAsync } from 'node:timers/promises';
-import { type Cib, type Configuration, withQuorum } from '@systole/cib';
+import { type Cib, type Configuration, factUpdate, type NodeFact, nodeFacts, stated, withQuorum } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import type { Predicted, Prediction } from '@systole/diagnostics/decision/prediction';
@@ -38,12 +38,7 @@ import type { RecordStore } from './storage/record-store.ts';
 import type { MessagingClient } from './messaging/messaging-client.ts';
 import type { NetworkFile } from './messaging/network-changes.ts';
 import type { RemoteDialer } from './remote/remote-dialer.ts';
-import {
-  policyAttributeOf,
-  policyProblemAttribute,
-  UnfinishedSearch,
-  unfinishedSearchAttribute,
-} from '@systole/status/policy-problems';
+import { UnfinishedSearch } from '@systole/status/policy-problems';
 import type { Answers } from './answers/answers.ts';
 import { Policy } from './policy/policy.ts';
 import type { InputNotStored, PolicySetup } from './policy/policy-protocol.ts';
@@ -142,9 +137,9 @@ export class Daemon {
       answered: ({ scheduleId, outcome }) => {
         this.give({ type: 'scheduled', scheduleId, outcome });
         const isFailed = outcome.type === 'failed';
-        this.#publishPolicyState(policyProblemAttribute, isFailed ? outcome.message.split('\n')[0] : undefined);
+        this.#publishPolicyState(nodeFacts.policyProblem, isFailed ? outcome.message.split('\n')[0] : undefined);
         const unfinished = isFailed ? [] : (outcome.transition.unfinished ?? []);
-        this.#publishPolicyState(unfinishedSearchAttribute, search.note(unfinished, parts.clock.now()));
+        this.#publishPolicyState(nodeFacts.unfinishedSearch, search.note(unfinished, parts.clock.now()));
       },
       notStored: (notStored) => this.#inputNotStored(notStored),
       setup: parts.policy,
@@ -483,12 +478,11 @@ export class Daemon {
   }
 
   /** Publishes a problem of the policy engine, or its end, in a private attribute for `status`. */
-  #publishPolicyState(attribute: string, problem: string | undefined): void {
+  #publishPolicyState(fact: NodeFact<string>, problem: string | undefined): void {
     const { cib, self } = this.node;
-    if (problem === policyAttributeOf(cib, self, attribute)) return;
+    const update = factUpdate(cib, self, stated(fact, problem));
     // If this fails, the next decision tries again.
-    const values = { [attribute]: problem ?? null };
-    void this.request({ type: 'setAttributes', node: self, values, isPrivate: true });
+    if (update !== undefined) void this.request(update);
   }
 
   #inputNotStored({ transitionId, problem }: InputNotStored): void {

@@ -2,20 +2,10 @@
  * Reports this node's disk and DNS problems, an unclean reboot, and an outdated daemon: in its log and history, and in private attributes from which every member builds
  * `status`, metrics and alerts. Network problems are only logged, because the other members may be unreachable.
  */
-import type { StatusFinding } from '@systole/api';
-import type { Cib } from '@systole/cib';
-import { type DiskHealth, diskHealthAttribute, formatDiskHealth, nodeState, transientAttributes } from '@systole/crm';
+import type { NodeRow, StatusFinding } from '@systole/api';
+import { attributesOn, type Cib, type DiskHealth, type FactRequest, factUpdate, nodeFacts, stated } from '@systole/cib';
 import type { NameProblem } from '@systole/node';
-import { diskProblemAttribute } from '@systole/status/resilience/storable';
-import {
-  diskStallAttribute,
-  fullRunDirectoryAttribute,
-  linkTrackingAttribute,
-  lowSpaceAttribute,
-} from '@systole/status/machine-warnings';
-import { nameProblemAttribute } from '@systole/status/name-problems';
-import { formatPendingRestart, type PendingRestart, pendingRestartAttribute } from '@systole/status/pending-restart';
-import { dismissedReboot, formatUncleanReboot, uncleanRebootAttribute } from '@systole/status/unclean-reboots';
+import { dismissedReboot } from '@systole/status/unclean-reboots';
 import type { RunRecord } from './storage/run-record.ts';
 import type { DiskWatch } from './storage/disk-watch.ts';
 import type { RecordEvent } from './storage/event-log.ts';
@@ -31,11 +21,11 @@ interface HealthReporterParts {
   readonly linkTrackingProblem?: () => string | undefined;
   readonly run?: Pick<RunRecord, 'uncleanReboot' | 'dismiss'>;
   readonly nameProblems: () => readonly NameProblem[];
-  readonly pendingRestart: () => Promise<PendingRestart | undefined>;
+  readonly pendingRestart: () => Promise<NodeRow['pendingRestart']>;
   readonly networkFindings: () => readonly StatusFinding[];
   readonly cib: () => Cib;
   /** Resolves once all members have the attributes, or the update has failed. */
-  readonly setAttributes: (values: Readonly<Record<string, string | null>>) => Promise<unknown>;
+  readonly publish: (update: FactRequest) => Promise<unknown>;
   readonly record: RecordEvent;
 }
 
@@ -57,7 +47,7 @@ export class HealthReporter {
   #fullRunDirectory: string | undefined;
   #failingNames = '';
   #names: string | undefined;
-  #restart: PendingRestart | undefined;
+  #restart: NodeRow['pendingRestart'];
   #isReadingVersion = false;
   #isCheckingRunDirectory = false;
   /** In how many consecutive checks each network problem was found, by its text. */
@@ -149,28 +139,26 @@ export class HealthReporter {
 
   /** Publishes changed attributes. A node that is not currently a member retries at the next check. */
   async #publish(): Promise<void> {
-    const { self, cib, setAttributes } = this.#parts;
+    const { self, cib, publish, run } = this.#parts;
     const disk = this.#disk;
-    const known = transientAttributes(nodeState(cib(), self));
-    if (known.get(uncleanRebootAttribute) === dismissedReboot) this.#parts.run?.dismiss();
-    const reboot = this.#parts.run?.uncleanReboot;
-    const { lastStall } = this.#parts.disk;
-    const wanted = {
-      [uncleanRebootAttribute]: reboot === undefined ? null : formatUncleanReboot(reboot),
-      [diskHealthAttribute]: disk === undefined ? null : formatDiskHealth(disk),
-      [diskProblemAttribute]: disk === undefined || disk.state === 'slow' ? null : disk.description,
-      [lowSpaceAttribute]: this.#parts.disk.lowSpace ?? null,
-      [fullRunDirectoryAttribute]: this.#fullRunDirectory ?? null,
-      [diskStallAttribute]: lastStall === undefined ? null : `${lastStall.from};${lastStall.to}`,
-      [linkTrackingAttribute]: this.#parts.linkTrackingProblem?.() ?? null,
-      [nameProblemAttribute]: this.#names ?? null,
-      [pendingRestartAttribute]: this.#restart === undefined ? null : formatPendingRestart(this.#restart),
-    };
-    const changed = Object.entries(wanted).filter(([name, value]) => (known.get(name) ?? null) !== value);
-    if (changed.length === 0 || this.#isPublishing) return;
+    if (attributesOn(cib(), self).get(nodeFacts.uncleanReboot.name) === dismissedReboot) run?.dismiss();
+    const update = factUpdate(
+      cib(),
+      self,
+      stated(nodeFacts.uncleanReboot, run?.uncleanReboot),
+      stated(nodeFacts.diskHealth, disk),
+      stated(nodeFacts.diskProblem, disk?.state === 'slow' ? undefined : disk?.description),
+      stated(nodeFacts.lowDiskSpace, this.#parts.disk.lowSpace),
+      stated(nodeFacts.fullRunDirectory, this.#fullRunDirectory),
+      stated(nodeFacts.diskStall, this.#parts.disk.lastStall),
+      stated(nodeFacts.linkTrackingProblem, this.#parts.linkTrackingProblem?.()),
+      stated(nodeFacts.dnsProblem, this.#names),
+      stated(nodeFacts.pendingRestart, this.#restart),
+    );
+    if (update === undefined || this.#isPublishing) return;
     this.#isPublishing = true;
     try {
-      await setAttributes(Object.fromEntries(changed));
+      await publish(update);
     } finally {
       this.#isPublishing = false;
     }

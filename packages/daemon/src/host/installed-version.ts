@@ -1,11 +1,11 @@
 /** Notices that the package was upgraded or downgraded while the daemon is running. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { NodeRow } from '@systole/api';
 import { isBuiltVersion, version } from '@systole/kernel/version';
-import type { PendingRestart } from '@systole/status/pending-restart';
 
 /** `packages` is the directory of the installed programs. */
-export async function pendingRestart(packages: string): Promise<PendingRestart | undefined> {
+export async function pendingRestart(packages: string): Promise<NodeRow['pendingRestart']> {
   if (!isBuiltVersion()) return undefined;
   let installed: string | undefined;
   try {

@@ -1,7 +1,7 @@
 /** Lets the DC send an alert when a replica has been broken for a while, and another when it is in sync again. */
 import type { StatusReport } from '@systole/api';
-import { parseReplication } from '@systole/cib';
-import { nodeState, replicaAlertAttribute, transientAttributes } from '@systole/crm';
+import { factRequest, type FactRequest, nodeFacts, parseReplication } from '@systole/cib';
+import { nodeState, transientAttributes } from '@systole/crm';
 import { isOutOfSync } from '@systole/diagnostics/findings/replicas';
 import { isSteady } from '@systole/diagnostics/findings/running';
 import type { ClusterNode } from '@systole/node';
@@ -10,7 +10,7 @@ import { serviceNameOf } from '@systole/pe/services';
 interface ReplicaReporterParts {
   readonly node: ClusterNode;
   readonly report: () => Promise<StatusReport>;
-  readonly setAttributes: (node: string, values: Readonly<Record<string, string>>) => Promise<unknown>;
+  readonly publish: (update: FactRequest) => Promise<unknown>;
 }
 
 /** A replica is reported when two checks in a row find it broken, so a planned move or a restart sends no alert. */
@@ -25,7 +25,7 @@ export class ReplicaReporter {
   }
 
   async check(): Promise<void> {
-    const { node: self, report, setAttributes } = this.#parts;
+    const { node: self, report, publish } = this.#parts;
     const status = await report();
     const suspects = new Set<string>();
     for (const row of status.quorate ? status.resources : []) {
@@ -36,13 +36,13 @@ export class ReplicaReporter {
         nodes: [node],
       } = row;
       if (node === undefined || (replication === undefined && role !== 'Promoted')) continue;
-      const name = replicaAlertAttribute(serviceNameOf(row));
+      const name = nodeFacts.replica.name + serviceNameOf(row);
       const key = `${node} ${name}`;
       const published = parseReplication(transientAttributes(nodeState(self.cib, node)).get(name));
       const isOpen = isOutOfSync({ replication: published });
       if (isOpen) this.#alerted.add(key);
       if (!isOutOfSync(row)) {
-        if (this.#alerted.delete(key)) await setAttributes(node, { [name]: 'in-sync' });
+        if (this.#alerted.delete(key)) await publish(factRequest(node, { [name]: 'in-sync' }));
         continue;
       }
       // A missing primary has an alert of its own.

@@ -2,7 +2,7 @@
  * Lets the DC send an alert when the cluster stops surviving the loss of any one node or a standby check fails, and another
  * when that is over. The alert is triggered by a private attribute, like that of a failed state disk.
  */
-import { nodeState, resilienceAttribute, transientAttributes } from '@systole/crm';
+import { nodeFacts, factUpdate, stated, type FactRequest } from '@systole/cib';
 import type { ClusterNode } from '@systole/node';
 import type { ResilienceMonitor } from '@systole/status/resilience-monitor';
 import type { PeriodicCheck } from './runtime/periodic-check.ts';
@@ -15,7 +15,7 @@ const problemsMax = 3;
 interface ResilienceReporterParts {
   readonly node: ClusterNode;
   readonly resilience: Pick<ResilienceMonitor, 'current'>;
-  readonly setAttributes: (values: Readonly<Record<string, string | null>>) => Promise<unknown>;
+  readonly publish: (update: FactRequest) => Promise<unknown>;
 }
 
 /** Runs a reporter on the DC of a cluster that has alerts. */
@@ -27,14 +27,14 @@ export const alertCheck = (node: ClusterNode, reporter: { check(): Promise<void>
 
 export class ResilienceReporter {
   readonly #parts: ResilienceReporterParts;
-  #previous: string | null = null;
+  #previous: string | undefined;
 
   constructor(parts: ResilienceReporterParts) {
     this.#parts = parts;
   }
 
   async check(): Promise<void> {
-    const { node, resilience, setAttributes } = this.#parts;
+    const { node, resilience, publish } = this.#parts;
     // A rolling reboot lowers resilience on purpose, and sends an alert of its own if it fails.
     const { procedure } = node.cib.status;
     if (procedure?.kind === 'reboot' && procedure.failure === undefined) return;
@@ -47,10 +47,10 @@ export class ResilienceReporter {
       ...standbyProblems.filter((problem) => state === 'resilient' || problem.fix !== fix).slice(0, problemsMax),
     ];
     const value =
-      weakPoints.length === 0 ? null : weakPoints.map((one) => `${one.text}. Fix: ${one.fix ?? ''}`).join('. ');
+      weakPoints.length === 0 ? undefined : weakPoints.map((one) => `${one.text}. Fix: ${one.fix ?? ''}`).join('. ');
     const isConfirmed = value === this.#previous;
     this.#previous = value;
-    const published = transientAttributes(nodeState(node.cib, node.self)).get(resilienceAttribute) ?? null;
-    if (isConfirmed && value !== published) await setAttributes({ [resilienceAttribute]: value });
+    const update = factUpdate(node.cib, node.self, stated(nodeFacts.resilience, value));
+    if (isConfirmed && update !== undefined) await publish(update);
   }
 }

@@ -1,7 +1,7 @@
 /** Defines this daemon's metrics. Values are read at each scrape. */
+import type { DiskHealth } from '@systole/cib';
 import { collectDefaultMetrics, Counter, Gauge, Registry } from 'prom-client';
 import type { ClusterNode } from '@systole/node';
-import type { DiskHealth } from '@systole/crm';
 import type { Instant } from '@systole/kernel';
 
 interface Sources {

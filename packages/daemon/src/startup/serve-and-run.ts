@@ -1,7 +1,7 @@
 /** Last phase of startup: serves the API, runs the node until it stops, and then closes everything. */
 import { randomBytes } from 'node:crypto';
 import process from 'node:process';
-import { requestsClusterStop } from '@systole/cib';
+import { factRequest, requestsClusterStop } from '@systole/cib';
 import { networkFindings } from '@systole/diagnostics/findings/network';
 import { defined } from '@systole/kernel';
 import { systemClock } from '@systole/linux/system/clock';
@@ -189,8 +189,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   onStopRequest(shutDown);
   const localData = await LocalDataMarks.open(configuration.state, {
     node,
-    setAttributes: (values, isPrivate) =>
-      daemon.request({ type: 'setAttributes', node: self, values, ...(isPrivate && { isPrivate }) }),
+    publish: (update) => daemon.request(update),
     failed: (err) => log.warn({ event: 'readiness.failed', err }, 'cannot record which services have local data'),
   });
   daemon.afterTurn(() => localData.update());
@@ -209,19 +208,19 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     linkTrackingProblem: () => addresses.problem,
     networkFindings: () => networkFindings(self, networkProblemsOf(backend)),
     cib: () => node.cib,
-    setAttributes: (values) => daemon.request({ type: 'setAttributes', node: self, values, isPrivate: true }),
+    publish: (update) => daemon.request(update),
     record: (...entry) => record('node', ...entry),
   });
   health.start();
   const resilience = new ResilienceReporter({
     node,
     resilience: status.resilience,
-    setAttributes: (values) => daemon.request({ type: 'setAttributes', node: self, values, isPrivate: true }),
+    publish: (update) => daemon.request(update),
   });
   const replicas = new ReplicaReporter({
     node,
     report: () => status.current(),
-    setAttributes: (target, values) => daemon.request({ type: 'setAttributes', node: target, values, isPrivate: true }),
+    publish: (update) => daemon.request(update),
   });
   const units = new UnitSupervisor({
     sources: backend,
@@ -248,7 +247,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     self: node.self,
     cib: () => node.cib,
     run: (primitives) => started.standbyChecks.commandFailures(primitives),
-    publish: (values) => backend.request({ type: 'setAttributes', node: node.self, values }),
+    publish: (values) => backend.request(factRequest(node.self, values)),
     failed: (err) => log.warn({ event: 'readiness.failed', err }, 'could not run the standby checks'),
   });
   const stopChecks = runWhileNeeded(daemon, [

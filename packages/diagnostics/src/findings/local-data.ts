@@ -1,19 +1,16 @@
 /** Reports a service that waits for the node with its local data, or that has left data on another node. */
 import type { StatusFinding, StatusReport } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
-import { type Cib, localDataPrefix } from '@systole/cib';
+import { type Cib, nodeFacts, readFacts, transientAttributes } from '@systole/cib';
 import { listed, sh } from '@systole/kernel';
 import type { FindingFacts } from './facts.ts';
 
 /** By primitive, the nodes that report local data for it. */
 export function localDataIn({ status }: Cib): NonNullable<FindingFacts['localData']> {
   const holders = new Map<string, readonly string[]>();
-  for (const { id, name: node = id, transientAttributes } of status.nodes)
-    for (const { name = '' } of transientAttributes.flatMap(({ pairs }) => pairs)) {
-      if (!name.startsWith(localDataPrefix)) continue;
-      const resource = name.slice(localDataPrefix.length);
-      holders.set(resource, [...(holders.get(resource) ?? []), node]);
-    }
+  for (const state of status.nodes)
+    for (const [resource] of readFacts(transientAttributes(state), nodeFacts.localData))
+      holders.set(resource, [...(holders.get(resource) ?? []), state.name ?? state.id]);
   return holders;
 }
 

@@ -1,9 +1,6 @@
 /** What the members tell each other about a service, each in one private attribute. It changes only when a result does. */
-import { type Binding, canonicalHost } from '@systole/cib';
+import { type Binding, canonicalHost, type NodeFact, nodeFacts } from '@systole/cib';
 import type { ProbeFailure, ProbeTarget } from './contract.ts';
-
-/** Followed by the name of the service. */
-export const probeReportPrefix = '#probes-';
 
 /** By keys such as `10.0.0.100 443/tcp`. */
 export type ServedPorts = Readonly<Record<string, Binding>>;
@@ -70,21 +67,4 @@ export function resultOf(
     : undefined;
 }
 
-const isListOf = (value: unknown, type: 'string' | 'number'): boolean =>
-  Array.isArray(value) && value.every((item) => typeof item === type);
-
-/** A value that no daemon wrote is ignored. */
-export function parseReport(value: string | undefined): ProbeReport {
-  if (value?.startsWith('{') !== true) return {};
-  try {
-    const report = JSON.parse(value) as ProbeReport;
-    const { request, observations = {}, known = [] } = report;
-    const isValid =
-      (request === undefined || (isListOf(request.addresses, 'string') && isListOf(request.ports, 'number'))) &&
-      Object.values(observations).every(({ results }) => isListOf(Object.values(results), 'string')) &&
-      isListOf(known, 'string');
-    return isValid ? report : {};
-  } catch {
-    return {};
-  }
-}
+export const probesFact = nodeFacts.probes as NodeFact<ProbeReport>;

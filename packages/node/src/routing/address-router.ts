@@ -1,17 +1,17 @@
 /** Connects an `AddressGuard` for each floating address to the cluster's state, and publishes its holds for the DC. */
 import {
-  addressHoldPrefix,
   type Cib,
   describeAddressHold,
-  formatAddressHold,
+  factUpdate,
   mustRunOnce,
+  nodeFacts,
   type NodeState,
   type OperationRecord,
   portChecks,
   recoveryClass,
-  unclaimedAddress,
+  statedFor,
 } from '@systole/cib';
-import { attributeChanges, type Controller, isActive, isPending, newestOf, nodeState } from '@systole/crm';
+import { type Controller, isActive, isPending, newestOf, nodeState } from '@systole/crm';
 import type { EngineStatus } from '@systole/messaging';
 import { type AddressAction, AddressGuard, type AddressSituation } from '../addresses/address-guard.ts';
 import type { Tenure } from '../addresses/connection-list.ts';
@@ -250,16 +250,22 @@ export class AddressRouter {
     const { self, crm } = this.#parts;
     const own = nodeState(crm.cib, self);
     if (!crm.state.isAgreed || own?.join !== 'member') return Infinity;
-    const wanted = new Map<string, string>();
-    for (const [resource, { hold, isUnclaimed }] of this.#guards) {
-      if (hold !== undefined) wanted.set(addressHoldPrefix + resource, formatAddressHold(hold));
-      if (isUnclaimed) wanted.set(unclaimedAddress.prefix + resource, unclaimedAddress.value);
-    }
-    const values = attributeChanges(own, [addressHoldPrefix, unclaimedAddress.prefix], wanted);
-    if (values === undefined) return Infinity;
+    const guards = [...this.#guards];
+    const request = factUpdate(
+      crm.cib,
+      self,
+      statedFor(
+        nodeFacts.addressHold,
+        guards.map(([resource, { hold }]) => [resource, hold] as const),
+      ),
+      statedFor(
+        nodeFacts.unclaimedAddress,
+        guards.map(([resource, { isUnclaimed }]) => [resource, isUnclaimed || undefined] as const),
+      ),
+    );
+    if (request === undefined) return Infinity;
     if (now < this.#publishAt) return this.#publishAt;
     this.#publishAt = Infinity;
-    const request = { type: 'setAttributes', node: self, values } as const;
     this.#context.enqueue({ for: 'crm', input: { type: 'request', requestId: addressRouterId, request } });
     return Infinity;
   }

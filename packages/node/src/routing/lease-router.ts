@@ -1,5 +1,5 @@
 /** Keeps the host's lease guards, and the leases that this node publishes, in line with the services that run here. */
-import { fastFailoversOf, leasesAttribute } from '@systole/cib';
+import { factRequest, fastFailoversOf, nodeFacts } from '@systole/cib';
 import { type Controller, nodeState, transientAttributes } from '@systole/crm';
 import type { GuardLeases, LeasesGuarded } from '../leases/contract.ts';
 import { type LeaseFacts, leaseSteps, mustKeep, wantedGuards } from '../leases/lease-rules.ts';
@@ -33,7 +33,7 @@ export class LeaseRouter {
     const facts = this.#facts();
     const wanted = wantedGuards(facts);
     if (this.#requested && this.#requested.leases !== wanted.leases && mustKeep(this.#requested, facts)) return;
-    const shared = transientAttributes(nodeState(facts.cib, facts.self)).get(leasesAttribute) ?? '';
+    const shared = transientAttributes(nodeState(facts.cib, facts.self)).get(nodeFacts.leases.name) ?? '';
     // An update that is on its way may reach the other nodes at any time.
     const published = (this.#isPublishing && this.#sent) || shared;
     const { mayReplace, publishes } = leaseSteps({ wanted: wanted.leases, guarded: this.#guarded, published });
@@ -58,12 +58,7 @@ export class LeaseRouter {
     this.#context.stopTimer(leaseRouterId);
     this.#isPublishing = true;
     this.#sent = leases;
-    const request = {
-      type: 'setAttributes',
-      node,
-      values: { [leasesAttribute]: leases || null },
-      isPrivate: true,
-    } as const;
+    const request = factRequest(node, { [nodeFacts.leases.name]: leases || null });
     this.#context.enqueue({ for: 'crm', input: { type: 'request', requestId: leaseRouterId, request } });
   }
 }

@@ -5,18 +5,19 @@ import {
   type Cib,
   type Configuration,
   describeUnreachable,
-  linkProblemPrefix,
+  factUpdate,
+  nodeFacts,
   type NodeState,
   type Reachability,
-  reachabilityPrefix,
   type ReachabilityVerdict,
+  readFact,
   resourceIdOf,
-  unreachableAlertPrefix,
+  statedFor,
 } from '@systole/cib';
-import { attributeChanges, type Controller, isInMaintenance, nodeState, transientAttributes } from '@systole/crm';
+import { type Controller, isInMaintenance, nodeState, transientAttributes } from '@systole/crm';
 import type { ProbeInput, ServiceReloaded } from '../probes/contract.ts';
 import { demandIn, type ProbedService, probedServices, runningSince } from '../probes/probed-services.ts';
-import { parseReport, probeReportPrefix } from '../probes/reports.ts';
+import { probesFact } from '../probes/reports.ts';
 import { type ProbeSituation, ServiceProbe } from '../probes/service-probe.ts';
 import type { NodeContext } from './node-context.ts';
 
@@ -166,8 +167,8 @@ export class ProbeRouter {
     const situationOf = (service: ProbedService): ProbeSituation => {
       const callIds = service.servers.flatMap((id) => running.get(id) ?? []);
       const runs = service.isManaged && !isSuspended && callIds.length === service.servers.length;
-      const hasLink = !service.addresses.some(({ id }) => own.has(linkProblemPrefix + id));
-      const reportOf = (name: string) => parseReport(attributes.get(name)?.get(probeReportPrefix + service.name));
+      const hasLink = !service.addresses.some(({ id }) => own.has(nodeFacts.linkProblem.name + id));
+      const reportOf = (name: string) => readFact(attributes.get(name) ?? new Map(), probesFact, service.name) ?? {};
       return {
         service,
         self,
@@ -190,27 +191,29 @@ export class ProbeRouter {
   #publish(): void {
     const own = nodeState(this.#crm.cib, this.#self);
     if (this.#isPublishing || own?.join !== 'member') return;
-    const [verdicts, others] = [new Map<string, string>(), new Map<string, string>()];
-    for (const [name, { probe }] of this.#probed) {
-      const { verdict } = probe;
-      const [report, problem] = [JSON.stringify(probe.report), this.#problemOf(name, verdict)];
-      if (verdict !== undefined) verdicts.set(reachabilityPrefix + name, JSON.stringify(verdict));
-      if (report !== '{}') others.set(probeReportPrefix + name, report);
-      if (problem !== undefined) others.set(unreachableAlertPrefix + name, problem);
-    }
-    const changed = attributeChanges(own, [reachabilityPrefix], verdicts);
-    const unshared = attributeChanges(own, [probeReportPrefix, unreachableAlertPrefix], others);
+    const probes = [...this.#probed].map(([name, { probe }]) => ({
+      name,
+      verdict: probe.verdict,
+      report: probe.report,
+    }));
+    const [{ cib }, self] = [this.#crm, this.#self];
+    const verdicts = statedFor(
+      nodeFacts.reachability,
+      probes.map(({ name, verdict }) => [name, verdict] as const),
+    );
+    const reports = statedFor(
+      probesFact,
+      probes.map(({ name, report }) => [name, report] as const),
+    );
+    const problems = statedFor(
+      nodeFacts.unreachable,
+      probes.map(({ name, verdict }) => [name, this.#problemOf(name, verdict)] as const),
+    );
+    const request = factUpdate(cib, self, verdicts) ?? factUpdate(cib, self, reports, problems);
     this.#hasChanges = false;
-    for (const [values, isPrivate] of [
-      [changed, false],
-      [unshared, true],
-    ] as const) {
-      if (values === undefined) continue;
-      this.#isPublishing = true;
-      const request = { type: 'setAttributes', node: this.#self, values, ...(isPrivate && { isPrivate }) } as const;
-      this.#context.enqueue({ for: 'crm', input: { type: 'request', requestId: probeRouterId, request } });
-      return;
-    }
+    if (request === undefined) return;
+    this.#isPublishing = true;
+    this.#context.enqueue({ for: 'crm', input: { type: 'request', requestId: probeRouterId, request } });
   }
 }
 

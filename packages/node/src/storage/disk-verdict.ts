@@ -1,5 +1,5 @@
 /** Judges the state disk by the results of regular test writes. One slow flush is not a problem; several in a row are. */
-import type { DiskHealth } from '@systole/crm';
+import type { DiskHealth } from '@systole/cib';
 
 export type DiskProbe =
   | { readonly type: 'written'; readonly tookMs: number }

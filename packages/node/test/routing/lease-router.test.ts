@@ -1,5 +1,5 @@
 /** A node publishes a lease only while a guard enforces it. */
-import { type Cib, emptyCib, leasesAttribute, soleCopyId } from '@systole/cib';
+import { type Cib, emptyCib, nodeFacts, soleCopyId } from '@systole/cib';
 import type { Controller } from '@systole/crm';
 import { expect, test } from 'vitest';
 import { fastWiki, wikiLease } from '../../../../test/support/fast-failover.ts';
@@ -57,7 +57,7 @@ function routerOf(changed: Partial<LeaseFacts> = {}) {
     emit: ({ leases }: GuardLeases) => actions.push(`guard ${leases}`),
     enqueue: ({ input }: { input: { request: { values: typeof values } } }) => {
       ({ values } = input.request);
-      actions.push(`publish ${values[leasesAttribute]}`);
+      actions.push(`publish ${values[nodeFacts.leases.name]}`);
     },
     startTimer: (id: string, _ms: number, expired: () => void) => timers.set(id, expired),
     stopTimer: (id: string) => timers.delete(id),

@@ -1,5 +1,5 @@
 /** The node whose own disk has the data of a resource. */
-import { localDataPrefix, mayHaveLocalData } from '@systole/cib';
+import { mayHaveLocalData, nodeFacts, readFact } from '@systole/cib';
 import { cloneOf, type ClusterState, type Node, type PrimitiveInstance } from './cluster-state.ts';
 
 /**
@@ -12,7 +12,6 @@ export function localDataNode({ nodes }: ClusterState, instance: PrimitiveInstan
   const recorded = meta.get('data-node');
   if (recorded !== undefined && recorded !== '') return recorded;
   if (instance.copies.length > 0) return undefined;
-  const attribute = localDataPrefix + instance.configId;
-  const startedAt = (node: Node): number => Number(node.attributes.get(attribute));
+  const startedAt = (node: Node): number => readFact(node.attributes, nodeFacts.localData, instance.configId) ?? 0;
   return nodes.filter((node) => startedAt(node) > 0).sort((a, b) => startedAt(b) - startedAt(a))[0]?.name;
 }

@@ -1,18 +1,12 @@
 /** Reads the verdict that a node has published on whether clients can reach its instance of a hot standby. */
-import {
-  isPendingVerdict,
-  parseReachability,
-  reachabilityPrefix,
-  type ReachabilityVerdict,
-  verdictWaitMs,
-} from '@systole/cib';
+import { isPendingVerdict, nodeFacts, type ReachabilityVerdict, readFact, verdictWaitMs } from '@systole/cib';
 import type { CloneInstance, ClusterState, Node } from './cluster-state.ts';
 import { historiesOn, isHotStandby, servingSince } from './hot-standby.ts';
 import { originOf } from './standby-revisions.ts';
 
 /** Undefined unless it is about the instance that is running now. */
 export function verdictOn(clone: CloneInstance, node: Node): ReachabilityVerdict | undefined {
-  const verdict = parseReachability(node.attributes.get(reachabilityPrefix + clone.id));
+  const verdict = readFact(node.attributes, nodeFacts.reachability, clone.id);
   if (verdict === undefined) return undefined;
   const calls = historiesOn(clone, node).map((history) => (history && originOf(history)?.callId) ?? Infinity);
   return verdict.callId >= Math.max(...calls) ? verdict : undefined;
@@ -23,7 +17,7 @@ export function verdictOn(clone: CloneInstance, node: Node): ReachabilityVerdict
  * shows in that no instance has one.
  */
 export function verdictAwaitedUntil(clone: CloneInstance, node: Node): number {
-  const isProbed = clone.activeNodes.some(({ attributes }) => attributes.has(reachabilityPrefix + clone.id));
+  const isProbed = clone.activeNodes.some(({ attributes }) => attributes.has(nodeFacts.reachability.name + clone.id));
   if (!isProbed || node.kind !== 'member') return 0;
   const [verdict, since] = [verdictOn(clone, node), servingSince(clone, node)];
   const isPending = verdict === undefined || isPendingVerdict(verdict);

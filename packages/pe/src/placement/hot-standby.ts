@@ -1,5 +1,5 @@
 /** What is colocated with a hot standby clone follows an instance that is serving, and stays where it is if none is. */
-import { failsClients, INFINITY, unclaimedAddress } from '@systole/cib';
+import { failsClients, INFINITY, nodeFacts, readFact } from '@systole/cib';
 import { nodeToLeave } from '../constraints/roll.ts';
 import type { Unfit } from '../observe/cause.ts';
 import { type CloneInstance, type ClusterState, type Node, primitivesOf } from '../observe/cluster-state.ts';
@@ -48,9 +48,8 @@ const isMoveTarget = (scores: ScoreSheet, node: Node): boolean =>
  * because its start waits for that check. Either is better than an address that nobody has.
  */
 function lastResorts(nodes: readonly Node[], dependent: Link['dependent'], clone: CloneInstance): readonly Node[] {
-  const { prefix, value } = unclaimedAddress;
   const free = nodes.filter(({ attributes }) =>
-    primitivesOf(dependent).some(({ configId }) => attributes.get(prefix + configId) === value),
+    primitivesOf(dependent).some(({ configId }) => readFact(attributes, nodeFacts.unclaimedAddress, configId)),
   );
   const running = free.filter((node) => isRunningOn(clone, node));
   return running.length > 0 ? running : free;

@@ -1,13 +1,5 @@
 /** The scores that a resource has by itself, regardless of where other resources are placed. */
-import {
-  addressHoldPrefix,
-  INFINITY,
-  isAddressAgent,
-  linkProblemPrefix,
-  mustRunOnce,
-  parseAddressHold,
-  parseLinkProblem,
-} from '@systole/cib';
+import { INFINITY, isAddressAgent, mustRunOnce, nodeFacts, readFact } from '@systole/cib';
 import type { Constraints } from '../constraints/relations.ts';
 import type { Cause } from '../observe/cause.ts';
 import {
@@ -280,7 +272,7 @@ function addressHolds(given: ScoreSheet, instance: PrimitiveInstance, { state }:
   if (mustRunOnce(instance.recoveryClass) || !instance.isManaged) return given;
   let scores = given;
   for (const node of state.nodes) {
-    const hold = parseAddressHold(node.attributes.get(addressHoldPrefix + instance.configId));
+    const hold = readFact(node.attributes, nodeFacts.addressHold, instance.configId);
     const isHolder = instance.activeNodes.includes(node);
     if (hold === undefined || (isHolder && hold.kind === 'asking')) continue;
     const isYielded = isHolder && !state.hasQuorum;
@@ -302,8 +294,7 @@ function linkProblems(
   state: ClusterState,
   board: Board,
 ): ScoreSheet {
-  const attribute = linkProblemPrefix + address.configId;
-  const problems = state.nodes.map((node) => parseLinkProblem(node.attributes.get(attribute)));
+  const problems = state.nodes.map((node) => readFact(node.attributes, nodeFacts.linkProblem, address.configId));
   const service = address.parent?.kind === 'group' ? address.parent.children : [address];
   const canServe = (node: Node): boolean =>
     problems[node.index] === undefined && service.every((member) => scoresOf(member).on(node) >= 0);

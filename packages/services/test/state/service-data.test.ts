@@ -1,11 +1,10 @@
 /** The cluster knows where each service keeps its data, and does not promise a failover that would leave it behind. */
 import type { ServiceRow } from '@systole/api';
-import type { Cib } from '@systole/cib';
+import { type Cib, nodeFacts } from '@systole/cib';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { dataAssumption, dataLeftBehind, servicesWithData, withLocalData } from '@systole/status/resilience/local-data';
 import { analyzeLosses } from '@systole/status/resilience/losses';
-import { formatReadiness, readinessAttribute } from '@systole/status/resilience/readiness';
 import { summarizeLosses } from '@systole/status/resilience/summary';
 import { expect, test } from 'vitest';
 import { cluster, edited, factsOf, fence, present, volume } from '../../../status/test/resilience-support.ts';
@@ -27,7 +26,10 @@ const mount = (device: string): readonly string[] => [
 const found = (cib: Cib, directories: readonly DataDirectory[], node = 'n1'): Cib =>
   withAttributeUpdate(cib, {
     node,
-    values: { [readinessAttribute]: formatReadiness({ data: [{ resource: 'wiki', directories }] }) },
+    values: {
+      [nodeFacts.readiness.name]:
+        nodeFacts.readiness.schema.encode({ data: [{ resource: 'wiki', directories }] }) ?? null,
+    },
   });
 
 const dataOf = (cib: Cib): string | undefined =>

@@ -1,6 +1,6 @@
 /** The decisions of the service procedures. `test/simulation/service-changes.test.ts` runs them through faults. */
 import type { ServiceListener } from '@systole/api';
-import { type Cib, diff, pendingOperations, reachabilityPrefix, withProcedure } from '@systole/cib';
+import { type Cib, diff, nodeFacts, pendingOperations, withProcedure } from '@systole/cib';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { inject } from '@systole/pe';
@@ -29,7 +29,7 @@ const web = cluster([
 ]);
 const probed = withAttributeUpdate(web, {
   node: 'n1',
-  values: { [`${reachabilityPrefix}web`]: '{"state":"reachable"}' },
+  values: { [`${nodeFacts.reachability.name}web`]: '{"state":"reachable"}' },
 });
 const author = { runId: 'a', user: 'root', node: 'n1' };
 const endpoints = { name: 'web', addresses: ['10.0.0.100'], ports: [80] };
@@ -227,7 +227,7 @@ describe('with only one reachable instance', () => {
     isAvoided: true,
     callId: 99,
   };
-  const values = { [`${reachabilityPrefix}web`]: JSON.stringify(verdict) };
+  const values = { [`${nodeFacts.reachability.name}web`]: JSON.stringify(verdict) };
   const before = settled(
     ['n2', 'n3'].reduce((cib, node) => withAttributeUpdate(cib, { node, values }), probed),
     present,
@@ -239,7 +239,7 @@ describe('with only one reachable instance', () => {
   });
 
   test.for(['no-answer', 'http-error'])('it proceeds if another instance only fails the probes: %s', (reason) => {
-    const blocked = { [`${reachabilityPrefix}web`]: JSON.stringify({ ...verdict, reason }) };
+    const blocked = { [`${nodeFacts.reachability.name}web`]: JSON.stringify({ ...verdict, reason }) };
     const cib = withAttributeUpdate(before, { node: 'n3', values: blocked });
     const step = 'restarting web on n1';
     expect(drive(beginDeploy(cib, present, { name: 'web', node: 'n1' }, author), 'n1', listening, step).step).toBe(

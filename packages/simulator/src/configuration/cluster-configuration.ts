@@ -4,7 +4,7 @@ import {
   type Configuration,
   defaultGraceMs,
   emptyConfiguration,
-  linkProblemPrefix,
+  nodeFacts,
   type Primitive,
   type Resource,
   withDefaultSelfHealing,
@@ -245,7 +245,7 @@ const needsLink = (id: string): Configuration['constraints'][number] => ({
       id: `${id}-needs-link-rule`,
       score: -1_000_000,
       expressions: [
-        { type: 'attribute', id: `${id}-no-link`, attribute: linkProblemPrefix + id, operation: 'defined' },
+        { type: 'attribute', id: `${id}-no-link`, attribute: nodeFacts.linkProblem.name + id, operation: 'defined' },
       ],
     },
   ],

@@ -6,7 +6,7 @@
  * injected; the quiet phase follows.
  */
 import type { ServiceRow } from '@systole/api';
-import { allPrimitives, type Cib, formatLinkProblem, linkProblemPrefix } from '@systole/cib';
+import { allPrimitives, type Cib, nodeFacts } from '@systole/cib';
 import { nodeState, type ScheduleOutcome, transientAttributes } from '@systole/crm';
 import { type Epoch, nodeIdOf, type QueueUsage } from '@systole/kernel';
 import { cryptoSeal, type KeyRing } from '@systole/messaging';
@@ -132,9 +132,13 @@ export class World {
             isServed: () => clientServices(settings).some((one) => one.isHotStandby && ports.servesClients(one)),
             give: (id, input) => daemons.of(id)?.daemon.give(input),
             reportLink: (id, hasLink) => {
-              const [cib, node, name] = [this.cibOf(id), machineName(id), linkProblemPrefix + address];
+              const [cib, node, name] = [this.cibOf(id), machineName(id), nodeFacts.linkProblem.name + address];
               if (cib === undefined || transientAttributes(nodeState(cib, node)).has(name) !== hasLink) return false;
-              const values = { [name]: hasLink ? null : formatLinkProblem({ kind: 'no-carrier', interface: 'eth0' }) };
+              const values = {
+                [name]: hasLink
+                  ? null
+                  : (nodeFacts.linkProblem.schema.encode({ kind: 'no-carrier', interface: 'eth0' }) ?? null),
+              };
               daemons.ask(id, { type: 'setAttributes', node, values }, () => undefined);
               return true;
             },

@@ -3,13 +3,10 @@
  * the result in a private attribute, so that the analysis is the same on all of them.
  */
 import type { UnitHazard } from '@systole/api';
-import type { Cib } from '@systole/cib';
-import { transientAttributes } from '@systole/crm';
+import { type Cib, factByNode, type NodeFact, nodeFacts } from '@systole/cib';
 import type { ObservedData } from '@systole/services/state/service-data';
 import type { PortFacts } from './port-conflicts.ts';
 import type { UnreadyBundle } from './unready-bundles.ts';
-
-export const readinessAttribute = '#readiness';
 
 /** Empty lists are omitted, and a node with nothing to report has no attribute. */
 export interface Readiness extends Partial<PortFacts> {
@@ -54,44 +51,7 @@ export interface MissingSoftware {
   readonly resource?: string;
 }
 
-/** Keeps the attribute small, however many resources a mistake affects. */
-const listedMax = 50;
-const lists = [
-  'missing',
-  'releaseLinks',
-  'unreadyBundles',
-  'downLinks',
-  'unitHazards',
-  'ports',
-  'portConflicts',
-  'outdatedUnits',
-  'data',
-] as const;
+export const readinessFact = nodeFacts.readiness as NodeFact<Readiness>;
 
-/** Returns null if there is nothing to report. */
-export function formatReadiness(readiness: Readiness): string | null {
-  const text = JSON.stringify(readiness, (_name, value: unknown) =>
-    Array.isArray(value) ? (value.length === 0 ? undefined : value.slice(0, listedMax)) : value,
-  );
-  return text === '{}' ? null : text;
-}
-
-/** The reports by node name. A value that no daemon wrote is ignored. */
-export function readinessIn({ status }: Cib): ReadonlyMap<string, Readiness> {
-  return new Map(
-    status.nodes.flatMap((state) => {
-      const readiness = parse(transientAttributes(state).get(readinessAttribute));
-      return readiness === undefined ? [] : [[state.name ?? state.id, readiness] as const];
-    }),
-  );
-}
-
-function parse(text: string | undefined): Readiness | undefined {
-  if (text?.startsWith('{') !== true) return undefined;
-  try {
-    const value = JSON.parse(text) as Readiness;
-    return lists.every((name) => Array.isArray(value[name] ?? [])) ? value : undefined;
-  } catch {
-    return undefined;
-  }
-}
+/** The reports by node name. */
+export const readinessIn = (cib: Cib): ReadonlyMap<string, Readiness> => factByNode(cib, readinessFact);

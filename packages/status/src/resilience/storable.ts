@@ -3,13 +3,10 @@
  * transient attribute until it recovers or leaves. If too few disks are healthy, changes are rejected, since they could
  * never be acknowledged.
  */
-import type { Cib } from '@systole/cib';
-import { nodeState, transientAttributes } from '@systole/crm';
-
-export const diskProblemAttribute = '#disk-problem';
+import { attributesOn, type Cib, nodeFacts, readFact } from '@systole/cib';
 
 export const diskProblemOf = (cib: Cib, node: string): string | undefined =>
-  transientAttributes(nodeState(cib, node)).get(diskProblemAttribute);
+  readFact(attributesOn(cib, node), nodeFacts.diskProblem);
 
 /**
  * Explains why a change could not be stored, or returns undefined if it could. `isQuorum` tests whether a set of nodes

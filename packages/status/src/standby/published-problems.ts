@@ -1,35 +1,12 @@
 /** The result of the latest standby checks, which is kept in a private attribute of the DC so that all members show it. */
 import type { StandbyProblem } from '@systole/api';
-import type { Cib } from '@systole/cib';
-import { transientAttributes } from '@systole/crm';
+import { type Cib, factByNode, type NodeFact, nodeFacts } from '@systole/cib';
 
-export const standbyProblemsAttribute = '#standby-problems';
+export const standbyProblemsFact = nodeFacts.standbyProblems as NodeFact<readonly StandbyProblem[]>;
 
-/** Keeps the attribute small, however many resources a mistake affects. */
-const listedMax = 50;
-
-export const formatProblems = (problems: readonly StandbyProblem[]): string | null =>
-  problems.length === 0 ? null : JSON.stringify(problems.slice(0, listedMax));
-
-/** The attribute's value by node. A former DC has it until the next check. */
-export const publishedValues = ({ status }: Cib): ReadonlyMap<string, string> =>
-  new Map(
-    status.nodes.flatMap((state) => {
-      const value = transientAttributes(state).get(standbyProblemsAttribute);
-      return value === undefined ? [] : [[state.name ?? state.id, value] as const];
-    }),
-  );
-
-/** Includes differences that are still tolerated. A value that no daemon wrote is ignored. */
-export function publishedProblems(cib: Cib): readonly StandbyProblem[] {
-  const [text = '[]'] = publishedValues(cib).values();
-  try {
-    const problems = JSON.parse(text) as readonly StandbyProblem[];
-    return problems.filter((one) => Array.isArray(one.primitives) && typeof one.text === 'string');
-  } catch {
-    return [];
-  }
-}
+/** Includes differences that are still tolerated. A former DC has them until the next check. */
+export const publishedProblems = (cib: Cib): readonly StandbyProblem[] =>
+  factByNode(cib, standbyProblemsFact).values().next().value ?? [];
 
 /** The problems that count as weak points. */
 export const standbyProblems = (

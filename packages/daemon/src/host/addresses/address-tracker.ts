@@ -11,12 +11,14 @@ import { join } from 'node:path';
 import {
   type Configuration,
   describeLinkProblem,
-  formatLinkProblem,
+  type FactRequest,
+  factUpdate,
   type LinkProblem,
-  linkProblemPrefix,
+  nodeFacts,
   type NodeState,
+  statedFor,
 } from '@systole/cib';
-import { failureAttributes, nodeState, transientAttributes } from '@systole/crm';
+import { failureAttributes, nodeState } from '@systole/crm';
 import type { KernelEvents } from '@systole/linux/native/kernel-events';
 import { errorText } from '@systole/linux/system/error-text';
 import { replaceUnflushed } from '@systole/linux/system/replace-file';
@@ -178,26 +180,20 @@ export class AddressTracker {
     void request({ type: 'cleanUp', resource, node: node.self, isWhole: false });
   }
 
-  #unpublished(): Readonly<Record<string, string | null>> | undefined {
+  #unpublished(): FactRequest | undefined {
     const { cib, self } = this.#parts.node;
-    const known = transientAttributes(nodeState(cib, self));
-    const wanted = new Map<string, string | null>();
-    for (const name of known.keys()) if (name.startsWith(linkProblemPrefix)) wanted.set(name, null);
-    for (const [id, problem] of this.#problems) wanted.set(`${linkProblemPrefix}${id}`, formatLinkProblem(problem));
-    const changed = [...wanted].filter(([name, value]) => (known.get(name) ?? null) !== value);
-    return changed.length === 0 ? undefined : Object.fromEntries(changed);
+    return factUpdate(cib, self, statedFor(nodeFacts.linkProblem, this.#problems));
   }
 
   #publish(): void {
-    const { node, request } = this.#parts;
-    const values = this.#isPublishing ? undefined : this.#unpublished();
-    if (values === undefined) return;
+    const update = this.#isPublishing ? undefined : this.#unpublished();
+    if (update === undefined) return;
     this.#isPublishing = true;
-    void request({ type: 'setAttributes', node: node.self, values }).finally(() => {
+    void this.#parts.request(update).finally(() => {
       this.#isPublishing = false;
       const rest = this.#unpublished();
       if (rest === undefined) return;
-      const hasFailed = JSON.stringify(rest) === JSON.stringify(values);
+      const hasFailed = JSON.stringify(rest) === JSON.stringify(update);
       this.#checkAt(performance.now() + (hasFailed ? pollIntervalMs / 5 : 0));
     });
   }

@@ -4,8 +4,16 @@
  */
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { type Cib, type Configuration, localDataPrefix, type NodeState } from '@systole/cib';
-import { attributeChanges, nodeState } from '@systole/crm';
+import {
+  type Cib,
+  type Configuration,
+  type FactRequest,
+  factUpdate,
+  nodeFacts,
+  type NodeState,
+  statedFor,
+} from '@systole/cib';
+import { nodeState } from '@systole/crm';
 import { replaceFile } from '@systole/linux/system/replace-file';
 import type { ObservedRun } from '@systole/machine/survey/data-watch';
 import { hasLocalData } from '@systole/services/state/service-data';
@@ -18,7 +26,7 @@ type Marks = Readonly<Record<string, number>>;
 
 interface MarksParts {
   readonly node: { readonly self: string; readonly cib: Cib };
-  readonly setAttributes: (values: Readonly<Record<string, string | null>>, isPrivate: boolean) => Promise<unknown>;
+  readonly publish: (update: FactRequest) => Promise<unknown>;
   readonly failed: (error: unknown) => void;
 }
 
@@ -78,15 +86,14 @@ export class LocalDataMarks {
   }
 
   async #publish(isPrivate: boolean): Promise<void> {
-    const { node, setAttributes, failed } = this.#parts;
+    const { node, publish, failed } = this.#parts;
     const own = nodeState(node.cib, node.self);
     if (this.#isPublishing || own === this.#compared || own?.inCluster !== 'true') return;
     this.#compared = own;
-    const wanted = Object.entries(this.#marks).map(([id, at]) => [localDataPrefix + id, String(at)] as const);
-    const changes = attributeChanges(own, [localDataPrefix], new Map(wanted));
-    if (changes === undefined) return;
+    const update = factUpdate(node.cib, node.self, statedFor(nodeFacts.localData, Object.entries(this.#marks)));
+    if (update === undefined) return;
     this.#isPublishing = true;
-    await setAttributes(changes, isPrivate).catch(failed);
+    await publish(isPrivate ? { ...update, isPrivate } : update).catch(failed);
     this.#isPublishing = false;
   }
 

@@ -1,7 +1,7 @@
 /** Checks every few seconds whether this machine could take over from another, and publishes what it finds. */
 import process from 'node:process';
-import type { Configuration } from '@systole/cib';
-import { nodeState, transientAttributes } from '@systole/crm';
+import { type Configuration, factUpdate, stated } from '@systole/cib';
+import { nodeState } from '@systole/crm';
 import { isCommandAgent, isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
 import { defined, epoch } from '@systole/kernel';
 import type { Logger } from '@systole/linux/system/log';
@@ -11,7 +11,7 @@ import { type ConfiguredService, configuredServices } from '@systole/machine/uni
 import type { AgentPlaces } from '@systole/ra';
 import { memberFacts } from '@systole/status/finding-facts';
 import { fenceChecks, isOnline } from '@systole/status/resilience/fence-checks';
-import { formatReadiness, type Readiness, readinessAttribute } from '@systole/status/resilience/readiness';
+import { type Readiness, readinessFact } from '@systole/status/resilience/readiness';
 import type { StatusSources } from '@systole/status/status-sources';
 import type { Backend } from '../../http/request/backend.ts';
 import { BundleWatch } from './bundles.ts';
@@ -133,14 +133,9 @@ export class ReadinessReporter {
     this.#isOutdated = false;
     const begin = process.threadCpuUsage();
     try {
-      const value = formatReadiness(await this.#check(now()));
-      if (value !== (transientAttributes(nodeState(node.cib, node.self)).get(readinessAttribute) ?? null))
-        await this.#parts.request({
-          type: 'setAttributes',
-          node: node.self,
-          values: { [readinessAttribute]: value },
-          isPrivate: true,
-        });
+      const readiness = stated(readinessFact, await this.#check(now()));
+      const update = factUpdate(node.cib, node.self, readiness);
+      if (update !== undefined) await this.#parts.request(update);
     } catch (error) {
       this.#parts.log.warn(
         { event: 'readiness.failed', err: error },

@@ -8,12 +8,14 @@ import {
   type CheckedChange,
   type Cib,
   type Configuration,
+  factUpdate,
   isCurrentCheck,
+  nodeFacts,
   resourceIdOf,
   type RestartCheck,
   restartCheckPrefix,
 } from '@systole/cib';
-import { attributeChanges, nodeState, transientAttributes } from '@systole/crm';
+import { nodeState, transientAttributes } from '@systole/crm';
 import { defined } from '@systole/kernel';
 import { runningSince } from '@systole/node';
 import { isHotStandby } from '@systole/services/steps/begin-deploy';
@@ -114,7 +116,9 @@ export class RestartChecks {
 
   #unpublished(cib: Cib): Readonly<Record<string, string | null>> | undefined {
     const own = nodeState(cib, this.#parts.self);
-    return own?.join === 'member' ? attributeChanges(own, [restartCheckPrefix], this.#results) : undefined;
+    return own?.join === 'member'
+      ? factUpdate(this.#parts.cib(), this.#parts.self, { fact: nodeFacts.restartCheck, values: this.#results })?.values
+      : undefined;
   }
 
   #clonesIn(cib: Cib): Clones {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import process from 'node:process';
 import type { Period } from '@systole/api';
-import type { DiskHealth } from '@systole/crm';
+import type { DiskHealth } from '@systole/cib';
 import { type DiskProbe, DiskVerdict } from '@systole/node';
 import { systemClock } from '@systole/linux/system/clock';
 import { errorText } from '@systole/linux/system/error-text';

@@ -1,6 +1,6 @@
 /** Has all members run their standby checks, compares the results and publishes the problems. */
 import type { Gathered, ResiliencePreviewRequest, StandbyProblem } from '@systole/api';
-import type { Configuration } from '@systole/cib';
+import { type Configuration, factUpdate, stated } from '@systole/cib';
 import { configuredNames } from '@systole/diagnostics/findings/part-names';
 import { promotionRisks } from '@systole/diagnostics/findings/postgresql';
 import type { Logger } from '@systole/linux/system/log';
@@ -8,12 +8,7 @@ import { stateOf } from '@systole/procedures/services';
 import { compareReports } from '@systole/status/standby/compare-reports';
 import { hasStandbyChecks } from '@systole/status/standby/configured-checks';
 import { problemsOnArrival } from '@systole/status/standby/problems-on-arrival';
-import {
-  formatProblems,
-  publishedProblems,
-  publishedValues,
-  standbyProblemsAttribute,
-} from '@systole/status/standby/published-problems';
+import { publishedProblems, standbyProblemsFact } from '@systole/status/standby/published-problems';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
 import { sharedRuns } from '../../host/runtime/shared-runs.ts';
 import type { Backend } from './backend.ts';
@@ -49,17 +44,10 @@ async function checkNow({ node, request, wall }: Cluster): Promise<readonly Stan
       configuredNames(node.cib.configuration),
     );
   }
-  const published = publishedValues(node.cib);
-  for (const holder of new Set([dc, ...published.keys()])) {
-    const value = holder === dc ? formatProblems(problems) : null;
-    if (value === (published.get(holder) ?? null)) continue;
+  for (const holder of new Set([dc, ...factByNode(node.cib, standbyProblemsFact).keys()])) {
+    const update = factUpdate(node.cib, holder, stated(standbyProblemsFact, holder === dc ? problems : undefined));
     // If this fails, the next round publishes the problems.
-    await request({
-      type: 'setAttributes',
-      node: holder,
-      values: { [standbyProblemsAttribute]: value },
-      isPrivate: true,
-    });
+    if (update !== undefined) await request(update);
   }
   return problems;
 }

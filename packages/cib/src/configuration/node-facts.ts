@@ -1,0 +1,128 @@
+/** The facts that the daemons publish in transient node attributes. `published-facts.ts` writes and reads them. */
+import { restartCheckPrefix } from '../changes/restart-checks.ts';
+import { formatLeases, type Lease, parseLeases } from '../model/leases.ts';
+import { type FactSchema, fields, flag, json, text, time } from './fact-schemas.ts';
+import { type AddressHold, type LinkProblem, linkProblemKinds } from './floating-addresses.ts';
+import type { ReachabilityVerdict } from './reachability.ts';
+
+export interface NodeFact<Value> {
+  /** The attribute. If it ends in `-`, the ID of a resource or the name of a service follows. */
+  readonly name: string;
+  readonly schema: FactSchema<Value>;
+  /** A change can make the DC plan again. Any other fact is private: only alerts with `alerts` see it. */
+  readonly replans?: true;
+  /** The kind of alert that a change sends. */
+  readonly alerts?: 'nodes' | 'resources';
+}
+
+export interface DiskHealth {
+  readonly state: 'slow' | 'hung' | 'failed' | 'full';
+  /** For example "the disk under /var/lib/systole is full". */
+  readonly description: string;
+}
+
+const addressHold: FactSchema<AddressHold> = {
+  encode: (hold) => (hold.kind === 'served' ? `served ${hold.hardware}` : hold.kind),
+  decode(value) {
+    const [kind, hardware] = value.split(' ');
+    if (kind === 'served' && hardware !== undefined) return { kind, hardware };
+    return kind === 'asking' ? { kind } : undefined;
+  },
+};
+
+const leases: FactSchema<readonly Lease[]> = { encode: (list) => formatLeases(list) || undefined, decode: parseLeases };
+
+const isVerdict = (verdict: ReachabilityVerdict): boolean =>
+  verdict.state === 'unreachable'
+    ? typeof verdict.cause === 'string'
+    : ['reachable', 'unverified'].includes(verdict.state);
+
+const isListOf = (value: unknown, type: 'string' | 'number'): boolean =>
+  Array.isArray(value) && value.every((item) => typeof item === type);
+
+/** The part of a probe report that its readers rely on. */
+interface ProbeReportShape {
+  readonly request?: { readonly addresses: unknown; readonly ports: unknown };
+  readonly observations?: Readonly<Record<string, { readonly results: object }>>;
+  readonly known?: unknown;
+}
+
+const isProbeReport = ({ request, observations = {}, known = [] }: ProbeReportShape): boolean =>
+  (request === undefined || (isListOf(request.addresses, 'string') && isListOf(request.ports, 'number'))) &&
+  Object.values(observations).every(({ results }) => isListOf(Object.values(results), 'string')) &&
+  isListOf(known, 'string');
+
+const readinessLists = new Set(
+  'missing releaseLinks unreadyBundles downLinks unitHazards ports portConflicts outdatedUnits data'.split(' '),
+);
+
+const isReadiness = (value: object): boolean =>
+  Object.entries(value).every(([name, one]) => !readinessLists.has(name) || Array.isArray(one));
+
+const isProblemList = (problems: readonly { readonly primitives: unknown; readonly text: unknown }[]): boolean =>
+  problems.every((one) => Array.isArray(one.primitives) && typeof one.text === 'string');
+
+/** A node without anything to report has no attribute. */
+export const nodeFacts = {
+  /** The interface of a floating address cannot serve it. */
+  linkProblem: {
+    name: '#link-problem-',
+    schema: fields<LinkProblem>(' ', { kind: linkProblemKinds, interface: 'text' }),
+    replans: true,
+  },
+  addressHold: { name: '#address-hold-', schema: addressHold, replans: true },
+  /** No host outside the node's partition has a better claim to an address. */
+  unclaimedAddress: { name: '#address-contested-', schema: flag('unclaimed'), replans: true },
+  /** When a resource with local data last started on the node. */
+  localData: { name: '#local-data-', schema: time, replans: true },
+  /** Whether clients can reach the node's instance of a service. */
+  reachability: { name: '#reachability-', schema: json(isVerdict), replans: true },
+  restartCheck: { name: restartCheckPrefix, schema: text, replans: true },
+
+  diskHealth: {
+    name: '#disk-health',
+    schema: fields<DiskHealth>(': ', { state: ['slow', 'hung', 'failed', 'full'], description: 'text' }),
+    alerts: 'nodes',
+  },
+  /** A procedure has failed or stalled. */
+  procedure: { name: '#procedure', schema: text, alerts: 'nodes' },
+  /** On the DC: the cluster's weakest point. */
+  resilience: { name: '#resilience', schema: text, alerts: 'nodes' },
+  /** The DC repeats the agent's report here once a replica has been broken for a while, and again when it is back in sync. */
+  replica: { name: '#replication-', schema: text, alerts: 'resources' },
+  /** Why clients cannot reach the node's instance of a service. */
+  unreachable: { name: '#unreachable-', schema: text, alerts: 'resources' },
+
+  leases: { name: '#leases', schema: leases },
+  /** What the members tell each other about the client probes of a service. */
+  probes: { name: '#probes-', schema: json(isProbeReport) },
+  /** What only the node itself can know about its ability to take over. */
+  readiness: { name: '#readiness', schema: json(isReadiness, true) },
+  /** On the DC: the result of the latest standby checks. */
+  standbyProblems: { name: '#standby-problems', schema: json(isProblemList) },
+  /** The state disk cannot store changes. */
+  diskProblem: { name: '#disk-problem', schema: text },
+  diskStall: {
+    name: '#disk-stall',
+    schema: fields<{ from: number; to: number }>(';', { from: 'number', to: 'number' }),
+  },
+  lowDiskSpace: { name: '#low-disk-space', schema: text },
+  fullRunDirectory: { name: '#full-run-directory', schema: text },
+  linkTrackingProblem: { name: '#link-tracking-problem', schema: text },
+  /** Host names that the node cannot resolve. */
+  dnsProblem: { name: '#dns-problem', schema: text },
+  /** The daemon's version differs from the installed package. */
+  pendingRestart: {
+    name: '#pending-restart',
+    schema: fields<{ running: string; installed: string }>(';', { running: 'text', installed: 'text' }),
+  },
+  /** The latest reboot without a shutdown. */
+  uncleanReboot: {
+    name: '#unclean-reboot',
+    schema: fields<{ at: number; cause?: string }>(';', { at: 'number', cause: 'optional text' }),
+  },
+  /** On the DC: why the policy engine's last decision failed. */
+  policyProblem: { name: '#policy-problem', schema: text },
+  /** On the DC: the resources whose recovery search remains unfinished. */
+  unfinishedSearch: { name: '#policy-unfinished', schema: text },
+} as const satisfies Readonly<Record<string, NodeFact<unknown>>>;
