@@ -254,6 +254,8 @@ export interface RequestOutcome {
   readonly unmet: readonly string[];
   /** The change stopped a service that it did not ask to stop, and was reverted. */
   readonly isRolledBack?: true;
+  /** It was executed, but a program did not stop in time and had to be killed. */
+  readonly isOnlyKilled?: true;
   /** The CIB version at which the daemon decided this. */
   readonly version?: string;
   readonly warnings: readonly string[];

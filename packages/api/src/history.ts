@@ -22,6 +22,8 @@ export interface Failover {
   readonly from: number;
   readonly to: number;
   readonly cause: string;
+  /** The resource and the node whose failure began it. */
+  readonly subjects?: readonly string[];
   /** Consecutive phases, without gaps. */
   readonly phases: readonly FailoverPhase[];
   /** How long each resource was down. `isOngoing` is set if it still is. */

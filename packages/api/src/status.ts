@@ -77,6 +77,8 @@ export interface StatusReport {
      * `unhealthy`: recovery has not helped, and the resource is left running.
      */
     readonly healthCheck?: 'failing' | 'unhealthy';
+    /** Identifies the reason for programs, such as `check-timed-out`. */
+    readonly reasonCode?: string;
     /** For `failing`: since when, in milliseconds since the Unix epoch by that node's clock. */
     readonly since?: number;
   }[];
@@ -470,7 +472,12 @@ export interface FailureRow {
   /** The result of the last failure: `not running`, `timed out`, `error (port 80 is in use)`. */
   readonly reason?: string;
   /** The same result for programs: the OCF exit code, the execution status and the agent's exit reason. */
-  readonly result?: { readonly exitCode: number; readonly status: number; readonly exitReason?: string };
+  readonly result?: {
+    readonly exitCode: number;
+    readonly status: number;
+    readonly exitReason?: string;
+    readonly reasonCode?: string;
+  };
   /** Self-healing handles this failure, so it needs no cleanup. */
   readonly isSelfHealing?: true;
   /** When the resource, which is running nowhere, is next tried on any node, in seconds since the Unix epoch. */

@@ -5,7 +5,15 @@
  * All members apply the same messages in the same order. A message's effect on the CIB must therefore depend only on the
  * message and on replicated state, never on the local clock or on which node applies it; otherwise the replicas diverge.
  */
-import { type Cib, isHarmlessTwice, type Replica, hasRecommendedTimeouts, recommendsTimeouts } from '@systole/cib';
+import {
+  type Cib,
+  configuredNames,
+  hasRecommendedTimeouts,
+  isHarmlessTwice,
+  recommendsTimeouts,
+  type Replica,
+  type ResourceNames,
+} from '@systole/cib';
 import { describeOutcome, invariant, type Report, unreachable } from '@systole/kernel';
 import type { CrmInput, CrmOptions } from './contract/contract.ts';
 import type { CrmContext } from './contract/crm-context.ts';
@@ -206,7 +214,7 @@ export class MessageApplier {
     // This too must precede the action's end: the start that follows a probe was planned without the agent's timeouts.
     for (const { message: one } of messages)
       if (one.type === 'result' && recommendsTimeouts(one.record) && !hasRecommendedTimeouts(before.status, one.agent))
-        this.#deps.loop.statusChanged(`the timeouts that the agent of ${one.resource} recommends`);
+        this.#deps.loop.statusChanged(`the timeouts that the agent of ${this.#names.of(one.resource)} recommends`);
     for (const one of messages) this.#follow(one, after !== before);
     if (message.type === 'relayed' && from === this.#deps.options.self && message.number !== undefined)
       this.#context.emit({ type: 'acknowledge', node: message.node, number: message.number });
@@ -279,7 +287,7 @@ export class MessageApplier {
       case 'leaseExpired': {
         if (!hasChanged) break;
         const { node, service: resource } = message;
-        const text = `the lease of ${resource} on ${node} has expired`;
+        const text = `the lease of ${this.#names.of(resource)} on ${node} has expired`;
         this.#report(
           'warn',
           'lease.expired',
@@ -316,11 +324,11 @@ export class MessageApplier {
       case 'forgotten': {
         // An awaited result will never arrive, so whatever the transition was missing must be planned again.
         if (this.#deps.dc.awaitsResult(message.operationId))
-          this.#deps.loop.statusChanged(`an operation of ${message.resource} on ${from} was cancelled`);
+          this.#deps.loop.statusChanged(`an operation of ${this.#names.of(message.resource)} on ${from} was cancelled`);
         // During a transition these result from its own stops. Otherwise an operator requested them.
         const wasOurs = this.#deps.dc.actionEnded(message.operationId, true, undefined);
         if (hasChanged && !wasOurs && this.#deps.dc.progress === undefined)
-          this.#deps.loop.statusChanged(`history of ${message.resource} on ${from}`);
+          this.#deps.loop.statusChanged(`history of ${this.#names.of(message.resource)} on ${from}`);
         // A resource whose history was deleted must be probed, which only the next transition can do.
         if (hasChanged && wasOurs && message.type === 'forgotten')
           this.#deps.loop.replanAfterTransition(clearedCauses.history);
@@ -395,6 +403,10 @@ export class MessageApplier {
     }
   }
 
+  get #names(): ResourceNames {
+    return configuredNames(this.#cib.configuration);
+  }
+
   /** The attributes in an update that can affect a plan. */
   #planningKeys({ node, values, isPrivate }: Attributes): readonly string[] {
     if (isPrivate === true) return [];
@@ -413,20 +425,20 @@ export class MessageApplier {
 
   #resultDelivered(from: string, message: Extract<ControllerMessage, { type: 'result' }>, hasChanged: boolean): void {
     const { operationId, record, hasSucceeded } = message;
-    this.#context.emit(operationEnded(from, message));
+    this.#context.emit(operationEnded(from, message, this.#names));
     const withheld = hasSucceeded ? undefined : fencingWithheld(this.#cib, from, message);
     if (withheld !== undefined) this.#context.emit(withheld);
     if (record.operation === 'monitor' && record.intervalMs === 0) this.#noteSecondCopies(from, message.resource);
     const isAwaited = this.#deps.dc.isAwaited(operationId);
     this.#deps.dc.actionEnded(operationId, hasSucceeded, record.exitCode);
     if (!isAwaited && hasChanged)
-      this.#deps.loop.statusChanged(`${operationName(from, message)}: ${describeOutcome(record)}`);
+      this.#deps.loop.statusChanged(`${operationName(from, message, this.#names)}: ${describeOutcome(record)}`);
   }
 
   /** Every member logs a resource that is running twice, and the DC records it in the status. */
   #noteSecondCopies(node: string, resource?: string): void {
     for (const copy of secondCopies(this.#cib, node, resource)) {
-      this.#context.emit(ranTwice(copy, isHarmlessTwice(this.#cib.configuration, copy.resource)));
+      this.#context.emit(ranTwice(copy, isHarmlessTwice(this.#cib.configuration, copy.resource), this.#names));
       if (this.#deps.loop.dcName !== this.#deps.options.self) continue;
       const values = noteOf(copy, Math.floor(this.#deps.options.wallClock() / 1000));
       for (const { name } of this.#deps.agreement.view?.members ?? [])

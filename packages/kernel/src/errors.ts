@@ -37,9 +37,6 @@ export class SystoleError extends Error {
 export const timeoutMessage = (cause: string, consequence = 'the outcome is unknown'): string =>
   `${cause}; ${consequence}`;
 
-/** The cause in a `timeoutMessage`. The API carries only the text. */
-export const timeoutCause = (message: string): string => message.replace(/;.*$/u, '');
-
 /** Runs `act`, and rethrows any error as a SystoleError with the message `CONTEXT: ORIGINAL MESSAGE`. */
 export function withErrorContext<Value>(code: ErrorCode, context: string, act: () => Value): Value {
   try {

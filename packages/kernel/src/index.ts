@@ -10,7 +10,6 @@ export * from './defined.ts';
 export * from './diagnostic.ts';
 export * from './duration.ts';
 export * from './errors.ts';
-export * from './fencing-text.ts';
 export * from './format-bytes.ts';
 export * from './is-json.ts';
 export * from './queue-usage.ts';

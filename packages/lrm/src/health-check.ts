@@ -10,7 +10,6 @@ import {
   formatAgentName,
   type HealthCheck,
 } from '@systole/ra';
-import { checkFailureReason } from '@systole/ra/health-check-reasons';
 import type { Execute, StartedWith } from './contract.ts';
 import { hasSucceeded } from './record.ts';
 import type { CheckFailure, ResourceState } from './resource.ts';
@@ -100,14 +99,16 @@ export function checkedResult(
     if (run.intervalMs > 0) return { result: { ...degraded(run, text), ...defined({ reasonCode }) } };
     return { result: unavailableCause(text) === undefined ? result : { ...result, exitReason: text } };
   };
-  const { exitReason: reason = describeProcessEnd(outcome), ...coded } = reasonIn(check.stderr);
+  const { exitReason: reason = describeProcessEnd(outcome), reasonCode: cause = reasonCodes.checkFailed } = reasonIn(
+    check.stderr,
+  );
   // A fault of the checker itself says nothing about the service.
   if (outcome.type !== 'timedOut' && !Object.values(checkExitCode).some((one) => one === code))
     return warn(`the health check could not run: ${reason}`, reasonCodes.checkFailing);
   if (code === checkExitCode.degraded) return warn(reason);
   if (checkTarget(run) === undefined) return warn(`the replication state is unknown: ${reason}`);
-  const text = checkFailureReason(reason);
-  if (startedWith?.isUnhealthy === true) return warn(text, reasonCodes.checkFailing);
+  const text = `health check failed: ${reason}`;
+  if (startedWith?.isUnhealthy === true) return warn(text, cause);
   if (!isEnforced(run, startedWith))
     return warn(
       `the new health check has never passed, and would fail the next start: ${reason}`,
@@ -117,7 +118,7 @@ export function checkedResult(
     status: executionStatus.done,
     exitCode: run.expectedExitCode === exitCode.promoted ? exitCode.failedPromoted : exitCode.generic,
     exitReason: text,
-    ...coded,
+    reasonCode: cause,
   };
   if (run.intervalMs > 0) return { result: failed, check: monitorFailures.get(code) ?? 'failed' };
   const keepsRunning = code !== checkExitCode.exited && run.meta[healthCheckMeta.keepsRunning] === 'true';

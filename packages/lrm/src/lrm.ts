@@ -14,7 +14,7 @@
  *
  * The semantics follow Pacemaker's executor and controller.
  */
-import type { ResourceHistory } from '@systole/cib';
+import { isCheckTimeout, type ResourceHistory } from '@systole/cib';
 import { migrateSavedResource } from '@systole/cib/migrations';
 import {
   byCodeUnit,
@@ -37,7 +37,6 @@ import {
   unitName,
   unitOfScript,
 } from '@systole/ra';
-import { timeoutIn } from '@systole/ra/health-check-reasons';
 import { killCommand } from './kill-command.ts';
 import { LrmContext } from './lrm-context.ts';
 import { delayToNextRun } from './next-run.ts';
@@ -527,7 +526,9 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
       return;
     }
     const isTolerated = verdict?.type === 'tolerate';
-    const result = isTolerated ? degraded(request, `${ended.result.exitReason} (${verdict.note})`) : ended.result;
+    const result = isTolerated
+      ? { ...ended.result, ...degraded(request, `${ended.result.exitReason} (${verdict.note})`) }
+      : ended.result;
     const outcome = { ...ended, result: this.#hints.judge(state, current, result) };
     const health = hasSucceeded(result, request.expectedExitCode)
       ? healthAfter(state, request, isTolerated)
@@ -585,7 +586,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
         options.isFailureShared?.({
           resource: state.name,
           since: epoch(options.wallClock() - elapsed(failingSince, now)),
-          hasTimedOut: timeoutIn(result.exitReason ?? '') !== undefined,
+          hasTimedOut: isCheckTimeout(result.reasonCode),
         }) === true,
       fixedMs: checkDuration(request, 'toleranceMs'),
       minMs: checkDuration(request, 'toleranceMinMs'),

@@ -4,7 +4,6 @@
  * A restart also ends the requests in progress, so it waits longer for a service that is busy or already restarting, and is
  * not made at all if the check fails on every node.
  */
-import { sharedFailureNote } from '@systole/ra/health-check-reasons';
 
 /** For a service that was found running, so that its start time is unknown. */
 const unknownStartMs = 10_000;
@@ -70,7 +69,12 @@ export function judgeFailingCheck(check: FailingCheck): Verdict {
   const toleranceMs = Math.max(ownMs, failingMs + check.startLeftMs);
   if (failingMs >= toleranceMs)
     return isAutomatic && check.isShared()
-      ? { type: 'tolerate', note: sharedFailureNote, pauseMs: Math.min(intervalMs, sharedPauseMs), excuse: 'shared' }
+      ? {
+          type: 'tolerate',
+          note: 'it fails on every node, so this instance is left running',
+          pauseMs: Math.min(intervalMs, sharedPauseMs),
+          excuse: 'shared',
+        }
       : { type: 'fail' };
   const pauseMs = Math.min(
     toleranceMs - failingMs,

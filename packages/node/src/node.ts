@@ -12,7 +12,14 @@
 import { Alerts } from '@systole/alerts/alerts';
 import type { AlertResult, AlertsOptions } from '@systole/alerts/context';
 import { type WaitingAction } from '@systole/api';
-import { type Cib, earlierConfigurations, emptyCib, type Reachability, recoveryClass } from '@systole/cib';
+import {
+  type Cib,
+  configuredNames,
+  earlierConfigurations,
+  emptyCib,
+  type Reachability,
+  recoveryClass,
+} from '@systole/cib';
 import { Controller, mayReceive, mayRun, remoteTerm, storesConcurrentProcedures } from '@systole/crm';
 import { isRecovery } from '@systole/diagnostics/decision/remaining-actions';
 import { LockManager } from '@systole/dlm/lock-manager';
@@ -92,7 +99,6 @@ export class ClusterNode {
   readonly #network: Network;
   /** Set by the host once it can compute a status, so that an alert explains an outage as the status does. */
   incidentOf: AlertsOptions['incidentOf'];
-  resourceNames: AlertsOptions['resourceNames'];
   readonly #alerts: Alerts;
   readonly #links: RemoteLinks;
   // The routers that connect them.
@@ -230,7 +236,7 @@ export class ClusterNode {
       wallClock,
       cib: () => this.#crm.cib,
       incidentOf: (resource) => this.incidentOf?.(resource),
-      resourceNames: () => this.resourceNames?.(),
+      resourceNames: () => configuredNames(this.cib.configuration),
       isDc: () => this.#crm.state.dc === self,
       hasQuorum: () => this.#crm.state.quorum === 'held',
       isLeaving: () => this.#crm.state.isLeaving,

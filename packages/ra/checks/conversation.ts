@@ -4,8 +4,7 @@ import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 import type { Check } from './check-line.ts';
 import { sharedLookup } from './lookup.ts';
 import { compilePattern } from './pattern.ts';
-import { timeoutReason } from './reasons.ts';
-import { bad, connectionFailure, good, type CheckResult, type Target } from './result.ts';
+import { bad, type CheckResult, connectionFailure, good, type Target, timedOut, timeoutReason } from './result.ts';
 import { tlsOptions } from './tls.ts';
 
 /** An optional request, and the expected response. */
@@ -136,7 +135,7 @@ export async function converse(check: Check, target: Target, watch?: (socket: So
         step += 1;
       }
     };
-    const timer = setTimeout(() => done(bad(timeoutReason(check.timeoutMs))), check.timeoutMs);
+    const timer = setTimeout(() => done(timedOut(timeoutReason(check.timeoutMs))), check.timeoutMs);
     const socket = open(check, target, tls, advance);
     watch?.(socket);
     socket.setEncoding('latin1');

@@ -9,8 +9,7 @@ import type { Check } from './check-line.ts';
 import { type Head, joinChunks, readHead } from './http-response.ts';
 import { sharedLookup } from './lookup.ts';
 import { compilePattern } from './pattern.ts';
-import { timeoutReason } from './reasons.ts';
-import { bad, connectionFailure, good, type CheckResult, type Target } from './result.ts';
+import { bad, type CheckResult, connectionFailure, good, type Target, timedOut, timeoutReason } from './result.ts';
 import { tlsOptions } from './tls.ts';
 
 /** Any part of the response beyond this size is ignored. */
@@ -99,7 +98,7 @@ export async function checkHttp(check: Check, target: Target, client: HttpClient
         drainTimer = setTimeout(done, drainMs, judge(check, head, received));
       }
     });
-    const timer = setTimeout(() => done(bad(timeoutReason(check.timeoutMs))), check.timeoutMs);
+    const timer = setTimeout(() => done(timedOut(timeoutReason(check.timeoutMs))), check.timeoutMs);
     // A server that does not read the request resets the connection after its response.
     const closed = (reason: string): void => done(head === undefined ? bad(reason) : judge(check, head, received));
     socket.on('error', (error) => closed(connectionFailure(error)));

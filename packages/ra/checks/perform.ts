@@ -9,8 +9,7 @@ import { withDeadline } from './deadline.ts';
 import { checkHttp } from './http.ts';
 import { compilePattern } from './pattern.ts';
 import { killGraceMs, runCommandLine, runProgram, shellLine, stuckReason } from './program.ts';
-import { timeoutReason } from './reasons.ts';
-import { bad, good, type CheckResult, type Target } from './result.ts';
+import { bad, type CheckResult, good, type Target, timedOut, timeoutReason } from './result.ts';
 import { splitWords } from './words.ts';
 
 /**
@@ -43,7 +42,7 @@ export async function perform(
         return await withDeadline(
           JSON.stringify([service, address, check]),
           check.timeoutMs + killGraceMs,
-          bad(stuckReason(check.timeoutMs)),
+          timedOut(stuckReason(check.timeoutMs)),
           () => file(check),
         );
       default:
@@ -152,7 +151,10 @@ function exchange(
       socket.close();
       resolve(result);
     };
-    const timer = setTimeout(() => done(passesAtTimeout ? good : bad(timeoutReason(check.timeoutMs))), check.timeoutMs);
+    const timer = setTimeout(
+      () => done(passesAtTimeout ? good : timedOut(timeoutReason(check.timeoutMs))),
+      check.timeoutMs,
+    );
     socket.once('error', (error) => done(bad(error.message)));
     socket.on('message', (message) => {
       const result = judge(message);

@@ -2,13 +2,14 @@
 import { spawn } from 'node:child_process';
 import type { ProgramResult, RunOptions } from '../src/resident.ts';
 import { groupGone, stuckMembers, withDeadline } from './deadline.ts';
-import { timeoutReason } from './reasons.ts';
+import { timeoutReason, timedOut } from './result.ts';
 
 export interface Exit {
   /** Undefined if the program could not be started, timed out or was killed. */
   readonly code: number | undefined;
   /** The exit code or other outcome, and the last line of output. */
   readonly why: string;
+  readonly hasTimedOut?: true;
   /** The last line of output alone, if the program has exited. */
   readonly lastLine?: string;
 }
@@ -62,13 +63,13 @@ export const stuckReason = (timeoutMs: number): string =>
 
 /** Describes how a program with this timeout has ended. */
 export function exitOf({ outcome, stdout, stderr, stuckPids }: ProgramResult, timeoutMs: number): Exit {
-  if (stuckPids !== undefined) return { code: undefined, why: stuckReason(timeoutMs) };
+  if (stuckPids !== undefined) return { code: undefined, why: stuckReason(timeoutMs), hasTimedOut: true };
   if (outcome.type === 'notStarted') return { code: undefined, why: outcome.message };
   const lastLine = (stderr.trim() || stdout.trim()).split('\n').at(-1)?.slice(0, lineMax) ?? '';
   const explained = (ending: string): string => (lastLine === '' ? ending : `${ending}: ${lastLine}`);
   if (outcome.type === 'exited') return { code: outcome.code, why: explained(`exit code ${outcome.code}`), lastLine };
   const ending = outcome.type === 'timedOut' ? timeoutReason(timeoutMs) : `killed by ${outcome.signal}`;
-  return { code: undefined, why: explained(ending) };
+  return { code: undefined, why: explained(ending), ...(outcome.type === 'timedOut' && { hasTimedOut: true }) };
 }
 
 export const runProgram = async (

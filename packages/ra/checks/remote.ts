@@ -3,7 +3,6 @@ import type { Socket } from 'node:net';
 import { parseHealthCheck } from './attribute.ts';
 import type { Check } from './check-line.ts';
 import { type ConnectionResult, resultOfError } from './connections.ts';
-import { timeoutReason } from './reasons.ts';
 
 export interface RemoteCheckResult {
   /** `failed`: a wrong status, or a connection that was refused or closed. */
@@ -47,7 +46,7 @@ export async function checkRemotely(
       (error) => (connection = connection === 'open' ? 'open' : resultOfError(error)),
     );
   };
-  const { ok, reason } = await checkHttp(check, target, { userAgent: 'systole-probe', watch });
+  const { ok, reason, hasTimedOut } = await checkHttp(check, target, { userAgent: 'systole-probe', watch });
   if (ok) return { outcome: 'passed', reason, connection };
-  return { outcome: reason === timeoutReason(timeoutMs) ? 'timeout' : 'failed', reason, connection };
+  return { outcome: hasTimedOut === true ? 'timeout' : 'failed', reason, connection };
 }

@@ -3,6 +3,8 @@
 export interface CheckResult {
   readonly ok: boolean;
   readonly reason: string;
+  /** It got no answer in time. */
+  readonly hasTimedOut?: true;
   /** A weight that overrides the configured one. */
   readonly weight?: number;
 }
@@ -14,6 +16,10 @@ export interface Target {
 
 export const good: CheckResult = { ok: true, reason: 'answers' };
 export const bad = (reason: string): CheckResult => ({ ok: false, reason });
+
+export const timeoutReason = (timeoutMs: number): string => `no answer in ${timeoutMs} ms`;
+
+export const timedOut = (reason: string): CheckResult => ({ ...bad(reason), hasTimedOut: true });
 
 /** A connection to a name with several addresses, such as `localhost`, fails with one error for each, and no message. */
 export const connectionFailure = (error: Error): string =>

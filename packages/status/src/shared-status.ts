@@ -11,7 +11,6 @@ import { noFacts, type FindingFacts } from '@systole/diagnostics/findings/facts'
 import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { redisFindings } from '@systole/diagnostics/findings/kept-data';
 import { localDataIn } from '@systole/diagnostics/findings/local-data';
-import { configuredNames } from '@systole/diagnostics/findings/part-names';
 import { postgresqlFindings } from '@systole/diagnostics/findings/postgresql';
 import { volumeFindings } from '@systole/diagnostics/findings/volume-copies';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
@@ -63,7 +62,6 @@ export class SharedStatus {
     this.#changeTimes = new ChangeTimes(events);
     sources.node.incidentOf = (resource) =>
       this.report().incidents?.find(({ level, resources }) => level === 'down' && resources.includes(resource));
-    sources.node.resourceNames = () => configuredNames(sources.node.cib.configuration);
   }
 
   /** Resolves when a status may be computed. With 1000 resources on 32 nodes, the wait is about a second. */

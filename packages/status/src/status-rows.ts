@@ -1,6 +1,6 @@
 /** The node and failure rows of the status, from the policy engine's evaluation of a CIB. */
 import type { FailureRow, NodeRow, StatusReport } from '@systole/api';
-import { type Cib, resourceIdOf } from '@systole/cib';
+import { type Cib, reasonCodeOf, resourceIdOf } from '@systole/cib';
 import { lastFailureId } from '@systole/crm';
 import { defined, describeOutcome } from '@systole/kernel';
 import { type ClusterState, isPrimitive, nextAttempt, type Node, reportStatus } from '@systole/pe';
@@ -68,5 +68,8 @@ function reasonOf(
   const record = history?.operations.find((one) => one.id === id);
   if (record?.operation !== failed.operation || record.intervalMs !== failed.intervalMs) return {};
   const { exitCode, status, exitReason } = record;
-  return { reason: describeOutcome(record), result: { exitCode, status, ...defined({ exitReason }) } };
+  return {
+    reason: describeOutcome(record),
+    result: { exitCode, status, ...defined({ exitReason, reasonCode: reasonCodeOf(record) }) },
+  };
 }

@@ -1,6 +1,5 @@
 /** Messages name the database of `postgresql setup` and the programs of other services, and not their IDs or constraints. */
 import type { StatusReport } from '@systole/api';
-import { namesIn } from '@systole/api/resource-names';
 import { type Cib, policyInput } from '@systole/cib';
 import { explainResource, renderExplanation } from '@systole/diagnostics/decision/explain';
 import { describeOwnConstraint } from '@systole/diagnostics/decision/own-constraints';
@@ -9,11 +8,9 @@ import { withBans } from '@systole/diagnostics/decision/prediction';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { configuredNames } from '@systole/diagnostics/findings/part-names';
 import { postgresqlFindings } from '@systole/diagnostics/findings/postgresql';
-import { withPartName } from '@systole/diagnostics/history/timeline';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import { refusalOfBrokenPromotion } from '@systole/diagnostics/questions/broken-promotions';
 import { describeAction } from '@systole/diagnostics/text/actions';
-import { epoch } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { cleanUpTargets } from '@systole/language/edits/clean-up';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
@@ -245,20 +242,4 @@ test('an explanation names the programs of a service', () => {
   expect(text).toContain("shop's haproxy will run on n1, together with shop's shopapp");
   expect(text).toContain("it must run with shop's shopapp");
   expect(text).not.toMatch(/shop-server|implicit/u);
-});
-
-test.for([
-  ['shop-server2', 'monitor (every 2 s) of shop-server2 on n1 failed', "check of shop's shopapp on n1 failed"],
-  ['other', 'monitor (every 2 s) of other on n1 failed', 'monitor (every 2 s) of other on n1 failed'],
-] as const)('the history shows a failure of %s', ([resource, text, shown]) => {
-  const row = {
-    number: 1,
-    at: epoch(present.now),
-    level: 'warn',
-    subsystem: 'crm',
-    event: 'resource.failed',
-    text,
-    fields: { resource },
-  } as const;
-  expect(withPartName(row, namesIn(factsOf(cib).report))).toEqual({ ...row, text: shown });
 });

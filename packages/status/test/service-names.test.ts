@@ -9,7 +9,7 @@ import { statusFindings } from '@systole/diagnostics/findings/findings';
 import { configuredNames } from '@systole/diagnostics/findings/part-names';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import { simpleStatus } from '@systole/diagnostics/incidents/simple-status';
-import { epoch } from '@systole/kernel';
+import { defined, epoch } from '@systole/kernel';
 import { cleanUpTargets } from '@systole/language/edits/clean-up';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { serviceDefinitions, serviceRows } from '@systole/services/state/service-rows';
@@ -58,7 +58,14 @@ const statusWith = (changes: Record<string, Partial<ResourceRow>>, more: Partial
   ...more,
 });
 
-const failure = (resource: string, node: string, operation: string, exitCode: number, exitReason = ''): FailureRow => ({
+const failure = (
+  resource: string,
+  node: string,
+  operation: string,
+  exitCode: number,
+  exitReason = '',
+  reasonCode?: string,
+): FailureRow => ({
   resource,
   node,
   operation,
@@ -66,7 +73,7 @@ const failure = (resource: string, node: string, operation: string, exitCode: nu
   count: 1,
   last: present.now / 1000 - 4,
   isSelfHealing: true,
-  result: { exitCode, status: 0, exitReason },
+  result: { exitCode, status: 0, exitReason, ...defined({ reasonCode }) },
 });
 
 /** The incidents and the reasons of the services. */
@@ -138,12 +145,14 @@ test('a program that does not start is named, with the line of its log that has 
 
 test('a failed health check is not blamed on the program that it is attached to', () => {
   const reason = 'health check failed: no answer in 5000 ms';
-  const failures = ['n1', 'n2', 'n3'].map((node) => failure('site-server', node, 'monitor', 1, reason));
+  const failures = ['n1', 'n2', 'n3'].map((node) =>
+    failure('site-server', node, 'monitor', 1, reason, 'check-timed-out'),
+  );
   expect(screenOf(statusWith({}, { failures: failures.slice(0, 1) }))).toMatchInlineSnapshot(`
     [
       "site is running on n1, n2 and n3 after a failure on n1",
       "health check failed: no answer in 5000 ms",
-      "If it is only slow, allow more time: systole service set site --check-timeout 15s",
+      "If it is only slow, allow more time: systole service set site --check-timeout DURATION",
       "It has recovered. To clear this warning now, run: systole service cleanup site",
     ]
   `);
@@ -275,18 +284,6 @@ test('an alert names services in its text, and keeps the IDs in its fields', () 
     { resource: 'wiki-volume', problem: 'replica/wiki-volume/n1' },
     { resource: 'site-server2' },
   ]);
-});
-
-test.for([
-  [
-    'monitor (every 5 s) of site-server2 on n1 failed: site-server2.log',
-    "check of site's php8.2-fpm on n1 failed: site-server2.log",
-  ],
-  ['start of wiki-server on n2 failed', 'start of wiki on n2 failed'],
-  ['monitor of other on n1 failed', 'monitor of other on n1 failed'],
-  ['n1 is lost (heartbeat timeout)', 'n1 is lost (heartbeat timeout)'],
-] as const)('the logged failure "%s" is shown as "%s"', ([logged, shown]) => {
-  expect(namesIn(healthy).inFailure(logged)).toBe(shown);
 });
 
 test('a service in maintenance gets one note, and is not called healthy', () => {

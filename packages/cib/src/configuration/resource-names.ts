@@ -109,14 +109,6 @@ export class ResourceNames {
     return (part && (part.kind === 'data' ? dataOperations : partOperations)[operation]) ?? fallback;
   }
 
-  /** Rewrites the subject of a logged failure, such as `start of site-server2 on n1 failed`. Quoted output is left alone. */
-  inFailure(text: string): string {
-    return text.replace(
-      /^(\S+)(?: \(every \S+ s\))? of (\S+)(?= on )/u,
-      (_subject, operation: string, id: string) => `${this.operation(id, operation)} of ${this.of(id)}`,
-    );
-  }
-
   /** For a sentence that has already named the service: `it`, `php8.2-fpm`, `its data`. `sole` stands for its only program. */
   withinService(id: string, sole: string = 'it'): string {
     const part = this.partOf(id);

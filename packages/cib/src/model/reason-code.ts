@@ -9,6 +9,12 @@ export const reasonCodes = {
   checkFailing: 'check-failing',
   /** The health check did not pass before the start timed out. */
   notReady: 'not-ready',
+  /** The same, and its last attempt got no answer. */
+  notAnswering: 'not-answering',
+  /** The agent succeeded, but the health check did not. */
+  checkFailed: 'check-failed',
+  /** The same, because it got no answer in time. */
+  checkTimedOut: 'check-timed-out',
   /** A command has put itself in the background. */
   daemonized: 'daemonized',
   /** The cluster has not tried to start the resource. */
@@ -16,3 +22,9 @@ export const reasonCodes = {
 } as const;
 
 export const reasonCodeOf = ({ other }: OperationRecord): string | undefined => other?.[reasonCodeName];
+
+export const isCheckTimeout = (code: string | undefined): boolean =>
+  code === reasonCodes.checkTimedOut || code === reasonCodes.notAnswering;
+
+export const isCheckFailure = (code: string | undefined): boolean =>
+  code === reasonCodes.checkFailed || code === reasonCodes.notReady || isCheckTimeout(code);

@@ -8,7 +8,7 @@
  * acts as a barrier. When it completes, every earlier change is either in the history or never will be.
  */
 import { formatVersion } from '@systole/cib';
-import { SystoleError, timeoutCause } from '@systole/kernel';
+import { SystoleError } from '@systole/kernel';
 import type { Context } from './context.ts';
 import { ignoreRequestError } from './failure.ts';
 import { until } from './until.ts';
@@ -33,16 +33,14 @@ export async function findOut(context: Context, { command, since, cause }: Unkno
   const wait = { what: 'the outcome of the change', timeoutMs: TIMEOUT_MS };
   const probe = () => queryOutcome(context, command, since).catch(ignoreRequestError);
   const known = await until<string | typeof absent>(wait, probe);
-  const reason = timeoutCause(cause.message);
-  if (known === absent)
-    throw new SystoleError('refused', `the change was not applied: ${reason}; try again`, { cause });
+  if (known === absent) throw new SystoleError('refused', 'the change was not applied; try again', { cause });
   if (known !== undefined) {
     context.remark('the change was applied');
     return known;
   }
   throw new SystoleError(
     'timedOut',
-    `${reason}; it is unknown whether the change was applied. When quorum returns, check with: systole history changes`,
+    'it is unknown whether the change was applied. When quorum returns, check with: systole history changes',
     { cause },
   );
 }

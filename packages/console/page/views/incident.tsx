@@ -49,7 +49,7 @@ export function Incident({ incident, isSelected, onToggle }: Props): JSX.Element
       <button type="button" aria-expanded={isSelected} onClick={onToggle}>
         <Icon of={ChevronRight} />
         <span>
-          <strong>{names.inFailure(cause)}</strong>
+          <strong>{cause}</strong>
           <span class="legend">{impact}</span>
         </span>
         <time dateTime={new Date(from).toISOString()}>{timeOf(from, now)}</time>

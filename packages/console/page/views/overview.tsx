@@ -187,7 +187,7 @@ function FailoverTile(): JSX.Element {
         {last === undefined ? (
           (error ?? (data === undefined ? 'Loading…' : 'No failover is on record'))
         ) : (
-          <a href={urlOf('/timeline', { at: Math.round(last.from) })}>{namesIn(status).inFailure(last.cause)}</a>
+          <a href={urlOf('/timeline', { at: Math.round(last.from) })}>{last.cause}</a>
         )}
       </p>
     </Tile>

@@ -33,10 +33,10 @@ export function Timeline({ query }: { readonly query: URLSearchParams }): JSX.El
   const availability = useQuery<Availabilities>(consoleRoutes.availability, `${version} ${Math.floor(now / 30_000)}`);
   const subjects = new Set([about, ...instancesNamed(instances, about).map(({ name }) => name)]);
   const all = (failovers.data?.failovers ?? []).filter(
-    ({ cause, outages }) =>
+    ({ subjects: failed = [], outages }) =>
       about === '' ||
       outages.some(({ resource }) => subjects.has(resource)) ||
-      cause.split(/[\s,:()]+/).some((word) => subjects.has(word)),
+      failed.some((name) => subjects.has(name)),
   );
   const selected = incidentAt(all, moment);
   const historyStart = Math.min(now, ...(availability.data?.nodes ?? []).map(({ since }) => since));

@@ -99,6 +99,8 @@ export type CrmInput =
       /** The incarnation given in the request. */
       readonly incarnation?: number;
       readonly reason: string;
+      /** Identifies the reason for the caller. */
+      readonly code?: string;
     }
   /** The nodes whose heartbeats are arriving, whether or not they are members. */
   | { readonly type: 'heard'; readonly nodes: readonly string[] }

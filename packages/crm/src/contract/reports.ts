@@ -1,5 +1,5 @@
 /** Events for the log and the timeline, each with a human-readable text and structured fields. */
-import { type Cib, formatVersion, isForcedStop, isReloadRecord } from '@systole/cib';
+import { type Cib, formatVersion, isForcedStop, isReloadRecord, type ResourceNames } from '@systole/cib';
 import { confirmedManually, declaredDown, describeOutcome, isOnlyByWatchdog, type Report } from '@systole/kernel';
 import type { DepartedMember } from './contract.ts';
 import type { ChangeMessage, Fenced, ResultMessage } from './messages.ts';
@@ -12,9 +12,10 @@ export const report = (
 ): Report => ({ type: 'report', level, event, text, fields });
 
 /** Describes an operation, such as `monitor (every 10 s) of www on n1`. */
-export function operationName(from: string, { resource, record }: ResultMessage): string {
+export function operationName(from: string, { resource, record }: ResultMessage, names: ResourceNames): string {
   const { intervalMs } = record;
   const operation = isReloadRecord(record) ? 'reload' : record.operation;
+  if (names.isOfService(resource)) return `${names.operation(resource, operation)} of ${names.of(resource)} on ${from}`;
   const name = intervalMs > 0 ? `${operation} (every ${intervalMs / 1000} s)` : operation;
   return `${name} of ${resource} on ${from}`;
 }
@@ -39,13 +40,13 @@ export function memberDeparted({ name, cause, silentMs }: DepartedMember, isFenc
   return report('warn', 'node.lost', `${summary}: ${consequence}`, { ...fields, summary });
 }
 
-export function operationEnded(from: string, message: ResultMessage): Report {
+export function operationEnded(from: string, message: ResultMessage, names: ResourceNames): Report {
   const { resource, record, hasSucceeded } = message;
   const { operation, intervalMs, exitCode, execMs } = record;
   const isProbe = operation === 'monitor' && intervalMs === 0 && !isReloadRecord(record);
   const took = execMs === undefined ? {} : { execMs };
   const fields = { resource, node: from, operation, intervalMs, exitCode, status: record.status, ...took };
-  const name = operationName(from, message);
+  const name = operationName(from, message, names);
   if (isForcedStop(record))
     return report('warn', 'resource.killed', `${name}: ${record.exitReason}`, {
       ...fields,
@@ -59,12 +60,12 @@ export function operationEnded(from: string, message: ResultMessage): Report {
     return report(
       'info',
       'resource.found',
-      `${resource} on ${from}: the probe returned ${describeOutcome(record)}`,
+      `${names.of(resource)} on ${from}: the probe returned ${describeOutcome(record)}`,
       fields,
     );
   }
   if (operation === 'asyncmon') {
-    return report('warn', 'resource.failed', `${resource} on ${from} was marked as failed`, fields);
+    return report('warn', 'resource.failed', `${names.of(resource)} on ${from} was marked as failed`, fields);
   }
   return report('warn', 'resource.failed', `${name} failed: ${describeOutcome(record)}`, {
     ...fields,
@@ -85,8 +86,9 @@ export function ranTwice(
     readonly externalStarts?: readonly string[];
   },
   isHarmless: boolean,
+  names: ResourceNames,
 ): Report {
-  const text = `${resource} is running on ${nodes.join(' and ')} at the same time`;
+  const text = `${names.of(resource)} is running on ${nodes.join(' and ')} at the same time`;
   if (externalStarts !== undefined && !isHarmless) {
     const causes = [`${text}: it was started outside the cluster`, ...externalStarts];
     return report('warn', 'resource.twice', causes.join('; '), { resource, nodes });

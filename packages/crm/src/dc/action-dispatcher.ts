@@ -1,5 +1,5 @@
 /** Turns the actions of a transition into commands for members and requests to the fencer, unless that is unsafe now. */
-import { healingNotes, lastFailureName, recoveryClass } from '@systole/cib';
+import { configuredNames, healingNotes, lastFailureName, recoveryClass } from '@systole/cib';
 import type { TransitionAction } from '@systole/pe';
 import type { CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
@@ -87,7 +87,7 @@ export class ActionDispatcher {
   #refuse(action: TransitionAction, why: string): Dispatched {
     const { operation, node } = action;
     const resource = historyName(action);
-    const text = `skipped ${operation} of ${resource} on ${node}: ${why}`;
+    const text = `skipped ${operation} of ${configuredNames(this.#context.cib().configuration).of(resource ?? '')} on ${node}: ${why}`;
     this.#context.emit(report('warn', 'operation.refused', text, { node, resource }));
     return refused;
   }
@@ -122,7 +122,7 @@ export class ActionDispatcher {
     const cib = this.#context.cib();
     const cause = fencingCause(cib, node, this.#options.wallClock(), action.reason);
     this.#context.emit(
-      report('warn', 'fencing.requested', `fencing ${node} (${operation}): ${cause}`, {
+      report('warn', 'fencing.requested', `fencing ${node} (${operation}): ${cause.text}`, {
         target: node,
         action: operation,
       }),

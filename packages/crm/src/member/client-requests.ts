@@ -245,7 +245,12 @@ export class ClientRequests {
       });
     } else {
       const code = ended.outcome === 'timedOut' ? 'timedOut' : ended.outcome === 'refused' ? 'refused' : 'failed';
-      this.#refuse(ended.requestId, code, `could not fence ${ended.target}: ${ended.reason}`);
+      this.#refuse(
+        ended.requestId,
+        code,
+        `could not fence ${ended.target}: ${ended.reason}`,
+        ended.code === undefined ? undefined : { reasonCode: ended.code },
+      );
     }
   }
 

@@ -1,5 +1,5 @@
 /** Finds the resources whose monitor currently reports that they work, but are degraded. That is not a failure. */
-import { type Cib, type Health, healthOf, type OperationRecord, resourceIdOf } from '@systole/cib';
+import { type Cib, type Health, healthOf, type OperationRecord, reasonCodeOf, resourceIdOf } from '@systole/cib';
 import { defined, unavailableCause } from '@systole/kernel';
 import type { InstanceRow } from '@systole/pe/services';
 import { lastFailureId } from './operations.ts';
@@ -15,6 +15,7 @@ export interface DegradedResource {
   readonly node: string;
   readonly reason: string;
   readonly healthCheck?: Health;
+  readonly reasonCode?: string;
   readonly since?: number;
 }
 
@@ -31,12 +32,18 @@ export function degradedResources(cib: Cib, rows: readonly InstanceRow[], now: n
       const row = rows.find((one) => describes(one, resourceIdOf(id), node));
       const healthCheck = healthOf(record);
       if (row === undefined || (healthCheck !== undefined && (row.failed || row.role === 'Stopping'))) return [];
-      const reason =
-        (record.intervalMs === 0 && healthCheck === 'unhealthy' ? failure : record)?.exitReason ||
-        'its agent gives no reason';
+      const telling = record.intervalMs === 0 && healthCheck === 'unhealthy' ? failure : record;
+      const reason = telling?.exitReason || 'its agent gives no reason';
       const since = healthCheck === 'failing' && record.lastChange !== undefined ? record.lastChange * 1000 : undefined;
       const host = row.inside === undefined ? node : (row.nodes[0] ?? node);
-      return [{ resource: row.id, node: host, reason, ...defined({ healthCheck, since }) }];
+      return [
+        {
+          resource: row.id,
+          node: host,
+          reason,
+          ...defined({ healthCheck, since, reasonCode: telling && reasonCodeOf(telling) }),
+        },
+      ];
     }),
   );
 }

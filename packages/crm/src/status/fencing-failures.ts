@@ -6,6 +6,7 @@
 import {
   type Cib,
   type ConfigurationCause,
+  configuredNames,
   definitionOf,
   failureContextName,
   type FencingFailure,
@@ -72,7 +73,7 @@ export function fencingWithheld(
 ): Report | undefined {
   const reason = leadsToFencing(record) ? whyNotFenced(fencingFailures(cib), resource, node) : undefined;
   if (reason === undefined) return undefined;
-  const text = `${resource} is blocked on ${node}, which is not fenced because ${reason}`;
+  const text = `${configuredNames(cib.configuration).of(resource)} is blocked on ${node}, which is not fenced because ${reason}`;
   return report('error', 'resource.blocked', text, { resource, node });
 }
 

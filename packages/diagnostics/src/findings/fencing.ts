@@ -1,14 +1,6 @@
 /** Findings about fencing that is pending, has failed or has recently completed. */
 import type { FencingRow, NodeRow, StatusReport, StatusFinding } from '@systole/api';
-import {
-  causeAfterFencing,
-  confirmedManually,
-  declaredDown,
-  deviceOfAttempt,
-  isOnlyByWatchdog,
-  lostNodeCause,
-  sh,
-} from '@systole/kernel';
+import { confirmedManually, declaredDown, isOnlyByWatchdog, sh } from '@systole/kernel';
 import { formatSpan, formatTime } from '../text/time.ts';
 import { certainlyOff, fenceAgain, fenceNow, forgetFencing, testDevice } from '@systole/language/edits/remedies';
 import type { FindingFacts } from './facts.ts';
@@ -60,7 +52,8 @@ export function absenceFindings(node: NodeRow, report: StatusReport, facts: Find
     ];
   }
   if (unclean) {
-    const what = state === 'online' ? 'it must be fenced' : (node.uncleanReason ?? lostNodeCause);
+    const what =
+      state === 'online' ? 'it must be fenced' : (node.uncleanReason ?? 'its resources may still be running');
     return [
       {
         code: 'node.unclean',
@@ -166,7 +159,7 @@ export function fencingFindings(report: StatusReport, now: number, facts: Findin
     .flatMap((row): readonly StatusFinding[] => {
       const { target, action, startedAt, state, reason, cause, setbacks = [], devices } = row;
       const rest = { since: startedAt, about: { node: target } };
-      const because = cause === undefined ? {} : { cause: causeAfterFencing(cause) };
+      const because = cause === undefined ? {} : { cause };
       const tests = devices.slice(0, 1).map(testDevice);
       if (state !== 'ok') {
         const pairAdvice = report.quorum.device === undefined ? facts.pairAdvice : undefined;
@@ -198,7 +191,9 @@ export function fencingFindings(report: StatusReport, now: number, facts: Findin
           },
         ];
       }
-      const failed = deviceOfAttempt(setbacks[0] ?? '');
+      // The text names the failed devices. A test is offered if the configuration leaves no doubt about which one it is.
+      const configured = facts.devicesFor(target);
+      const suspects = configured.length === 1 ? configured : configured.filter((one) => !devices.includes(one));
       return [
         {
           ...rest,
@@ -209,7 +204,7 @@ export function fencingFindings(report: StatusReport, now: number, facts: Findin
             : `${target} was ${isOnlyByWatchdog(devices) ? declaredDown : `fenced by ${devices.join(', ')}`}`,
           cause: `${cause === undefined ? '' : `${cause}; `}after failed attempts: ${setbacks.join('; ')}`,
           advice: 'repair the failed device; the next fencing operation may depend on it',
-          cures: [...(failed === undefined ? [] : [testDevice(failed)]), forgetFencing(target)],
+          cures: [...(suspects.length === 1 ? suspects.map(testDevice) : []), forgetFencing(target)],
         },
       ];
     });

@@ -404,11 +404,12 @@ function unmanagedNotes(report: StatusReport, facts: FindingFacts): readonly Sta
   ];
 }
 
-const degradedFindings = ({ degraded = [], resources }: StatusReport): readonly StatusFinding[] =>
-  degraded.map(({ resource: instance, node, reason, healthCheck }) => {
-    const resource = resources.find(({ id }) => id === instance)?.inside ?? instance;
-    const names = namesIn({ resources });
-    if (healthCheck !== undefined) return healthCheckFinding({ resource, node, reason, healthCheck }, names);
+const degradedFindings = (report: StatusReport): readonly StatusFinding[] =>
+  (report.degraded ?? []).map((row) => {
+    const { resource: instance, node, reason, healthCheck } = row;
+    const resource = report.resources.find(({ id }) => id === instance)?.inside ?? instance;
+    const names = namesIn(report);
+    if (healthCheck !== undefined) return healthCheckFinding({ ...row, resource }, report);
     const name = names.of(resource);
     const about = { resource, node };
     const cause = unavailableCause(reason);

@@ -3,6 +3,7 @@
  * resource failure, and ends when the last resource has started or the cluster is idle.
  */
 import type { AvailabilityRecord, Failover, FailoverPhase, Outage, ResourceRow, TimelineRow } from '@systole/api';
+import { resourceIdOf } from '@systole/cib';
 import { formatSpan } from '../text/time.ts';
 import { measure } from './availability.ts';
 import { silenceOf, word } from './logged-outages.ts';
@@ -37,6 +38,7 @@ export function failoversIn(
         to,
         // A summary omits what must happen next, since that has already happened.
         cause: word(first.fields['summary']) || first.text,
+        subjects: [resourceIdOf(word(first.fields['resource'])), word(first.fields['node'])].filter(Boolean),
         phases: phasesOf(group, from, to),
         outages: totals(
           outages.filter(

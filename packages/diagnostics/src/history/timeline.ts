@@ -5,7 +5,7 @@
  */
 import type { EventRow, GatheredPart, TimelineRow, TransitionRow } from '@systole/api';
 import type { ResourceNames } from '@systole/api/resource-names';
-import { resourceIdOf } from '@systole/cib';
+import { plainIds, resourceIdOf } from '@systole/cib';
 
 export type { TimelineRow };
 
@@ -34,21 +34,18 @@ export function mergeTimelines(parts: readonly GatheredPart[]): readonly Timelin
   return rows.map((row) => ({ ...row, tellers: row.tellers.toSorted() }));
 }
 
-/** Whether an event mentions the word in its name, text or fields. A clone instance matches its resource name. */
-export function concerns(row: EventRow, word: string): boolean {
+/**
+ * Whether an event mentions the word in its name, text or fields. A clone instance matches its resource name, and a part its
+ * service. The ID of a part matches only fields, because one such as `address` may be an ordinary word in a text.
+ */
+export function concerns(row: EventRow, word: string, names: ResourceNames = plainIds): boolean {
   const values = Object.values(row.fields).flatMap((value) =>
     Array.isArray(value) ? value.map(String) : [String(value)],
   );
-  if (values.some((value) => value === word || resourceIdOf(value) === word)) return true;
-  return row.event.includes(word) || row.text.split(/[\s,:()]+/).includes(word);
-}
-
-/** The log has IDs, which people who use only services do not know. Other resources keep their text, including the interval. */
-export function withPartName<Row extends EventRow>(row: Row, names: ResourceNames): Row {
-  const isOperation = row.event === 'operation.done' || row.event === 'resource.failed';
-  return isOperation && names.partOf(word(row.fields['resource'])) !== undefined
-    ? { ...row, text: names.inFailure(row.text) }
-    : row;
+  if (values.some((value) => [value, resourceIdOf(value), names.serviceOf(value)].includes(word))) return true;
+  return (
+    names.partOf(word) === undefined && (row.event.includes(word) || row.text.split(/[\s,:()]+|'s /).includes(word))
+  );
 }
 
 /** A transition reconstructed from events. Unlike in `TransitionRow`, times are Unix time in milliseconds. */

@@ -1,9 +1,8 @@
 /** One incident for resources that failed in the same way, together with the services that are stopped because of it. */
 import type { FailureRow, Incident, StatusFinding } from '@systole/api';
-import { commandFor, resourceIdOf, type ResourceNames } from '@systole/cib';
+import { commandFor, isCheckFailure, resourceIdOf, type ResourceNames } from '@systole/cib';
 import { isRefusedStop, sh } from '@systole/kernel';
 import { cleanUp, start } from '@systole/language/edits/remedies';
-import { isCheckFailure } from '@systole/ra/health-check-reasons';
 import { slowCheckHints } from '../findings/health-checks.ts';
 import { failCountInfinity, logCommand } from '../findings/resources.ts';
 import { formatSpan } from '../text/time.ts';
@@ -220,7 +219,7 @@ function hintsFor(failure: Failure, { rows }: Service): readonly string[] {
       ];
     return [`${what}. If it needs longer, raise "op ${operation} timeout" with: ${edit}`];
   }
-  const slow = slowCheckHints(resource, rows[0]?.partOf, result?.exitReason);
+  const slow = slowCheckHints(resource, rows[0]?.partOf, result?.reasonCode);
   if (slow.length > 0) return slow;
   const line = lastLine(failure, output);
   return line === undefined || failure.cause?.includes(line) === true ? [] : [`Last output: ${line}`];
@@ -285,7 +284,7 @@ function nextStep(
     const owner = rows[0]?.partOf?.service;
     const show = owner === undefined ? sh`systole configure show ${name}` : sh`systole service show ${owner}`;
     const isStarting = rows.some(({ role }) => role === 'Starting');
-    if (isStarting && failures.some(({ result }) => isCheckFailure(result?.exitReason)))
+    if (isStarting && failures.some(({ result }) => isCheckFailure(result?.reasonCode)))
       return isEverywhere
         ? `The start waits until its health check passes. It has failed on every node, so a move would not help; check its dependencies and the check itself: ${show}`
         : `The start waits until its health check passes. To move it now, run: ${commandFor(names, 'move', top)} NODE`;

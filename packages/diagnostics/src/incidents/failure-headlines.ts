@@ -1,9 +1,9 @@
 /** The title and the reason of an incident about failed resources. The title names the service, and the reason its part that failed. */
 import type { FailureRow, ServicePart } from '@systole/api';
 import type { ResourceNames } from '@systole/api/resource-names';
+import { isCheckFailure } from '@systole/cib';
 import { describeOutcome } from '@systole/kernel';
 import { exitCode } from '@systole/ra/exit-code';
-import { isCheckFailure } from '@systole/ra/health-check-reasons';
 import { failCountInfinity } from '../findings/resources.ts';
 import { hasTimedOut } from './first-cause.ts';
 import { are, distinct, inWords, they } from './phrases.ts';
@@ -28,7 +28,7 @@ interface Subject {
 /** A part that works again, or is not meant to run, says nothing about the rest of its service. */
 const isAboutPart = ({ service: { state } }: Subject): boolean => state === 'up' || state === 'unwanted';
 
-const hasFailedCheck = ({ failures: [first] }: Subject): boolean => isCheckFailure(first?.result?.exitReason ?? '');
+const hasFailedCheck = ({ failures: [first] }: Subject): boolean => isCheckFailure(first?.result?.reasonCode);
 
 function subjectsOf(subject: Subject, names: ResourceNames): readonly string[] {
   const partName = (id: string): string => (hasFailedCheck(subject) ? names.checkedBy(id) : names.of(id));

@@ -1,6 +1,6 @@
 /** One incident for each node that is missing or being fenced, with its services and the progress of its fencing. */
 import type { Incident, NodeRow, StatusFinding } from '@systole/api';
-import { diagnosticText, isOnlyByWatchdog, withoutRepeatedAttempts } from '@systole/kernel';
+import { diagnosticText, isOnlyByWatchdog } from '@systole/kernel';
 import { certainlyOff } from '@systole/language/edits/remedies';
 import { isKnownAlive } from '../findings/fencing.ts';
 import { formatTime } from '../text/time.ts';
@@ -109,8 +109,8 @@ function unfenced(
       : { title: `${are(impacted)} probably down`, reason: `${name} ${what}` }),
     details: [
       ...(state === 'online' && pending?.cause !== undefined ? [`Cause: ${pending.cause}.`] : []),
-      ...(failedStop === undefined ? [] : [`Just before, the ${situation.names.inFailure(failedStop)}.`]),
-      failure === undefined ? progressOf(node, absence, situation) : withoutRepeatedAttempts(failure.text),
+      ...(failedStop === undefined ? [] : [`Just before, the ${failedStop}.`]),
+      failure === undefined ? progressOf(node, absence, situation) : failure.text,
       ...(fast.length === 0
         ? []
         : [`Fast failover recovers ${inWords(fast)} as soon as the lease of ${name} has expired.`]),

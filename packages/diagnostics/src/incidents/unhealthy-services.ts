@@ -18,6 +18,7 @@ export function unhealthyServices(situation: Situation): readonly Incident[] {
     const cause = own[0]?.cause;
     const tried = situation.report.failures.filter(({ resource }) => resourceIdOf(resource) === name);
     const nodes = distinct([...runsOn, ...tried.map(({ node }) => node)]).toSorted();
+    const { reasonCode } = situation.report.degraded?.find(({ resource }) => resourceIdOf(resource) === name) ?? {};
     const part = situation.names.partOf(name);
     const remedy = cleanUp(situation.names, name);
     return {
@@ -30,7 +31,7 @@ export function unhealthyServices(situation: Situation): readonly Incident[] {
         ...(cause === undefined ? [] : [cause]),
         'The cause is probably common to these nodes: a dependency such as a database, its files, or the health check itself.',
         ...(part === undefined ? [] : [`To read its log, run: ${sh`systole service logs ${part.service}`}`]),
-        ...slowCheckHints(name, part, cause),
+        ...slowCheckHints(name, part, reasonCode),
       ],
       next: `It is left running. Fix the cause; if it then needs a restart, run: ${remedy.command}`,
       remedies: [remedy],

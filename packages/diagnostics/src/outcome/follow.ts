@@ -55,9 +55,15 @@ export async function follow(cluster: ClusterPort, request: Request): Promise<Re
       return latest.headline === undefined || !awaitsPrimary;
     },
   );
-  const { headline, unmet, warnings } = verdict;
+  const { headline, unmet, warnings, isOnlyKilled } = verdict;
   if (headline === undefined) return { isFulfilled: true, unmet, warnings };
-  const failed = { isFulfilled: false, text: withUnmet(headline, unmet), unmet, warnings };
+  const failed = {
+    isFulfilled: false,
+    text: withUnmet(headline, unmet),
+    unmet,
+    warnings,
+    ...(isOnlyKilled && { isOnlyKilled }),
+  };
   if (change === undefined || !mayRollBack(change, verdict)) return failed;
   try {
     const result = await rollBack(cluster, change, verdict);

@@ -47,6 +47,8 @@ export interface PlannedChange {
 export interface Verdict {
   /** Absent if the request was fulfilled. */
   readonly headline?: string;
+  /** Its only fault is that a program had to be killed. */
+  readonly isOnlyKilled?: true;
   readonly unmet: readonly string[];
   /** The primitives that the change has stopped, although it did not ask for that or could not be completed. */
   readonly lost: readonly string[];
@@ -112,7 +114,7 @@ export function verdictOf({ wanted, change, isForced }: Request, now: Snapshot):
       : headed(unreached, [...unmet, ...added]),
     headed('the change was saved, but not applied everywhere', stalled),
     headed('the restart has finished, but clients are not served', isForced ? [] : unreachable),
-    headed(killedHeadline, killedPrograms(before, now.status, isOwn)),
+    { ...headed(killedHeadline, killedPrograms(before, now.status, isOwn)), isOnlyKilled: true as const },
   ];
   return {
     ...(problems.find(({ headline }) => headline !== undefined) ?? { unmet: [] }),

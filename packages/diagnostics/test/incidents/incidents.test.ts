@@ -65,7 +65,7 @@ describe('a failing health check', () => {
     const degraded = [{ resource: 'www', node: 'n2', reason, healthCheck: 'unhealthy' } as const];
     const found = incidents({ resources: [resource('www', { nodes: ['n2'] })], failures, degraded });
     expect(found).toMatchObject([{ level: 'error', title: 'www is running on n2, but is unhealthy' }]);
-    expect(found[0]?.details.join(' ')).toMatch(/dependency.*set health-check-timeout 15s/u);
+    expect(found[0]?.details.join(' ')).toMatch(/dependency.*set health-check-timeout DURATION/u);
   });
 
   test('that delays a start is named, with the way to end the wait', () => {

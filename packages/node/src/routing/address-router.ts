@@ -1,6 +1,7 @@
 /** Connects an `AddressGuard` for each floating address to the cluster's state, and publishes its holds for the DC. */
 import {
   type Cib,
+  configuredNames,
   describeAddressHold,
   factUpdate,
   mustRunOnce,
@@ -115,7 +116,7 @@ export class AddressRouter {
       this.#reportIsolation(address, situation);
       if (before?.kind !== 'served' && guard.hold?.kind === 'served') {
         const { self } = this.#parts;
-        const text = `${self} yields ${resource}: ${describeAddressHold(guard.hold)}`;
+        const text = `${self} yields ${this.#nameOf(resource)}: ${describeAddressHold(guard.hold)}`;
         // Every standby asks for a moment while it boots.
         const level = situation.copy === 'none' ? 'info' : 'warn';
         this.#context.report('node', level, 'address.yielded', text, { node: self, resource });
@@ -145,7 +146,7 @@ export class AddressRouter {
     const cause = this.#canSend
       ? `the gateway ${gateway} has stopped answering its pings`
       : 'it cannot send heartbeats';
-    const text = `${self} does not defend ${resource}: it reaches no other node, and ${cause}. Check the firewall rules for ${self}`;
+    const text = `${self} does not defend ${this.#nameOf(resource)}: it reaches no other node, and ${cause}. Check the firewall rules for ${self}`;
     this.#context.report('node', 'warn', 'address.isolated', text, { node: self, resource });
   }
 
@@ -243,6 +244,10 @@ export class AddressRouter {
     const watched = `${resources.join(' ')}${isUrgent ? '!' : ''}`;
     if (watched !== this.#watched) this.#context.emit({ type: 'watchAddresses', resources, isUrgent });
     this.#watched = watched;
+  }
+
+  #nameOf(resource: string): string {
+    return configuredNames(this.#parts.crm.cib.configuration).of(resource);
   }
 
   /** Sends the holds that the CIB lacks. Returns when to try again; infinite if an input will prompt that. */

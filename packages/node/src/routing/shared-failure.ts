@@ -7,15 +7,18 @@ import {
   type Cib,
   type Clone,
   healthOf,
+  isCheckFailure,
+  isCheckTimeout,
   metaAttribute,
   type NodeState,
   type OperationRecord,
+  reasonCodeOf,
+  reasonCodes,
   resourceIdOf,
   unconditionalValues,
 } from '@systole/cib';
 import { isActive, isPending, newestOf } from '@systole/crm';
 import type { FailingInstance } from '@systole/lrm';
-import { isCheckFailure, timeoutIn } from '@systole/ra/health-check-reasons';
 
 /** When a shared cause ends, the instances pass one after another. A restart that has helped also needs time to attract the clients. */
 const passingMinSeconds = 10;
@@ -30,10 +33,19 @@ const spreadSeconds = 60;
  */
 type Evidence = 'passing' | 'failing' | 'tried' | 'unknown';
 
+/** Only for feature set 15, whose members report a failed check only in words. */
+function codeOf(record: OperationRecord): string | undefined {
+  const { exitReason = '' } = record;
+  const code = reasonCodeOf(record);
+  const isCoded = code !== undefined && code !== reasonCodes.checkFailing && code !== reasonCodes.notReady;
+  if (isCoded || !exitReason.startsWith('health check failed')) return code;
+  return /no answer in \d+ ms/u.test(exitReason) ? reasonCodes.checkTimedOut : reasonCodes.checkFailed;
+}
+
 function evidenceOf(operations: readonly OperationRecord[], own: FailingInstance, nowSeconds: number): Evidence {
   // An instance that does not respond at all has a fault of its own if the others respond with an error.
-  const isAlike = ({ exitReason = '' }: OperationRecord): boolean =>
-    isCheckFailure(exitReason) && (timeoutIn(exitReason) !== undefined) === own.hasTimedOut;
+  const isAlike = (record: OperationRecord): boolean =>
+    isCheckFailure(codeOf(record)) && isCheckTimeout(codeOf(record)) === own.hasTimedOut;
   const isFailure = ({ id }: OperationRecord): boolean => id.endsWith('_last_failure_0');
   const done = operations.filter((one) => !isPending(one));
   const failure = done.find(isFailure);

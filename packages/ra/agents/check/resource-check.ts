@@ -9,8 +9,7 @@ import { type ParsedHealthCheck, parseHealthCheck } from '../../checks/attribute
 import { checkExitCode } from '../../checks/exit-codes.ts';
 import { perform } from '../../checks/perform.ts';
 import { exitOf } from '../../checks/program.ts';
-import { timeoutIn } from '../../checks/reasons.ts';
-import { bad, type CheckResult, good } from '../../checks/result.ts';
+import { bad, type CheckResult, good, timedOut } from '../../checks/result.ts';
 import { queryAgent } from './query-agent.ts';
 import { isAwaitingSecondCopy, observeWritePause } from './write-pause.ts';
 import { type ActivitySample, isWorking, sampleActivity } from './activity.ts';
@@ -46,7 +45,7 @@ interface Attempt extends CheckResult {
   readonly commandMs?: number;
 }
 
-const hasTimedOut = ({ reason }: CheckResult): boolean => timeoutIn(reason) !== undefined;
+const hasTimedOut = (result: CheckResult): boolean => result.hasTimedOut === true;
 
 /** Undefined if `work` takes longer. */
 function within<T>(timeoutMs: number, work: Promise<T>): Promise<T | undefined> {
@@ -135,10 +134,12 @@ class ResourceCheck {
     // That says nothing about the service, unless earlier runs of the command are stuck.
     if (result.outcome.type === 'notStarted' && result.outcome.code !== 'EBUSY')
       throw new Error(result.outcome.message);
-    const { code, why, lastLine = '' } = exitOf(result, timeoutMs);
+    const { code, why, lastLine = '', hasTimedOut: isTimeout } = exitOf(result, timeoutMs);
     if (code === degradedReport.code && degradedReport.prefix.test(lastLine))
       return { ...good, degraded: lastLine.replace(degradedReport.prefix, '') };
-    return code === 0 ? good : { ...bad(why), commandMs: performance.now() - beganMs };
+    return code === 0
+      ? good
+      : { ...(isTimeout === true ? timedOut : bad)(why), commandMs: performance.now() - beganMs };
   }
 
   async #attempt(timeoutMs: number): Promise<Attempt> {
@@ -149,7 +150,7 @@ class ResourceCheck {
       this.#sockets = [...this.#sockets.filter(({ destroyed }) => !destroyed), socket];
     });
     this.#call.signal.throwIfAborted();
-    return result.ok ? result : bad(`${parsed.label}: ${result.reason}`);
+    return result.ok ? result : { ...result, reason: `${parsed.label}: ${result.reason}` };
   }
 
   /** Without this, a service that crashes during its startup would be awaited for the whole start timeout. */
@@ -217,9 +218,10 @@ class ResourceCheck {
     if (mayRepeat && (await (isTimeout ? wasWritePaused : this.#observeWritePause()))) return await this.#checkOnce();
     const isBusy = isUnanswered && (await this.#isServiceWorking(isTimeout ? activity : undefined));
     this.#markHung(this.#job.confirmsHang === true && isTimeout && !isBusy);
-    if (isBusy) return { code: checkExitCode.busy, reason };
-    if (await this.#isRestarting()) return { code: checkExitCode.restarting, reason };
-    return { code: confirms ? checkExitCode.confirmed : checkExitCode.failed, reason };
+    const coded = isTimeout ? `${reason} [code=check-timed-out]` : reason;
+    if (isBusy) return { code: checkExitCode.busy, reason: coded };
+    if (await this.#isRestarting()) return { code: checkExitCode.restarting, reason: coded };
+    return { code: confirms ? checkExitCode.confirmed : checkExitCode.failed, reason: coded };
   }
 
   async #observeWritePause(): Promise<boolean> {
@@ -228,21 +230,21 @@ class ResourceCheck {
   }
 
   async #waitUntilReady(): Promise<AgentAnswer> {
-    const limit =
+    const limit = (isTimeout: boolean): string =>
       this.#deadline < this.#operationEnd
-        ? '(the start took far longer than usual)'
-        : "(not ready within the operation's timeout) [code=not-ready]";
+        ? `(the start took far longer than usual)${isTimeout ? ' [code=check-timed-out]' : ''}`
+        : `(not ready within the operation's timeout) [code=${isTimeout ? 'not-answering' : 'not-ready'}]`;
     for (let reason: string | undefined; ;) {
       const timeoutMs = this.#attemptMs();
       const result = await this.#attempt(timeoutMs);
       if (result.ok) return this.#pass(result);
       // The last attempt may have had almost no time, which says less than the one before it.
       if (reason === undefined || timeoutMs === this.#job.timeoutMs || !hasTimedOut(result))
-        reason = this.#explained(result, timeoutMs);
+        reason = `${this.#explained(result, timeoutMs)} ${limit(hasTimedOut(result))}`;
       const failure = await this.#startupFailure();
       if (failure !== undefined) return failure;
       const pauseMs = Math.min(pauseMaxMs, Math.max(pauseMinMs, this.#elapsedMs() / 10));
-      if (this.#leftMs() < 2 * pauseMs) return { code: checkExitCode.failed, reason: `${reason} ${limit}` };
+      if (this.#leftMs() < 2 * pauseMs) return { code: checkExitCode.failed, reason };
       await this.#sleep(pauseMs);
     }
   }

@@ -3,6 +3,7 @@ import {
   configuredNames,
   failsClients,
   healthOf,
+  isCheckFailure,
   type OperationRecord,
   reachabilityIn,
   reasonCodeOf,
@@ -121,7 +122,9 @@ export interface Problem {
 }
 
 const isAboutCheck = (record: OperationRecord): boolean =>
-  healthOf(record) !== undefined || reasonCodeOf(record) === reasonCodes.checkFailing;
+  healthOf(record) !== undefined ||
+  reasonCodeOf(record) === reasonCodes.checkFailing ||
+  isCheckFailure(reasonCodeOf(record));
 
 /** The recorded failures of these primitives, their failing health checks, and the probes that found them not installed. */
 export const problemsOf = (state: ClusterState, primitives: readonly string[]): readonly Problem[] =>

@@ -2,10 +2,9 @@
  * The simulated health checker. A service passes its check once it has warmed up, unless an agent fault for the
  * operation `health-check` applies. Such a fault on all machines represents a shared dependency that is down.
  */
-import { resourceIdOf } from '@systole/cib';
+import { reasonCodes, resourceIdOf } from '@systole/cib';
 import type { StartProcess } from '@systole/kernel';
 import { checkExitCode, type HealthCheckJob } from '@systole/ra';
-import { timeoutReason } from '@systole/ra/health-check-reasons';
 import type { Program, RunningProcess } from './machines/machine.ts';
 import type { Agents } from './services/agents.ts';
 import { definitionIn } from './services/definitions.ts';
@@ -46,7 +45,7 @@ export class HealthChecks {
       process.later(durationMs, () => {
         const fail = (code: number, reason: string): void => process.exit(code, '', `ocf-exit-reason:${reason}`);
         const service = this.#services.on(machine, definition);
-        const reason = hangs ? timeoutReason(durationMs) : 'status 503';
+        const reason = hangs ? `no answer in ${durationMs} ms [code=${reasonCodes.checkTimedOut}]` : 'status 503';
         if (service !== undefined && this.#isWarm(service, job) && fault === undefined) process.exit(0, '', '');
         else if (!job.waits)
           fail(hangs && job.confirmsHang === true ? checkExitCode.confirmed : checkExitCode.failed, reason);

@@ -264,6 +264,8 @@ export interface FenceEnded {
   readonly incarnation?: number;
   /** A human-readable description of the outcome. */
   readonly reason: string;
+  /** `returned-early`: the target was told to reset itself, and was back before the watchdog fencing timeout. */
+  readonly code?: 'returned-early';
   /** On success: one sentence for each earlier failed attempt, naming the device that needs repair. */
   readonly setbacks?: readonly string[];
 }

@@ -7,15 +7,7 @@
  * that it is still running disproves the report. Only storage fencing (a device with automatic unfencing) may leave the
  * target running. It is then asked to reset itself, because it may have resources that the device does not affect.
  */
-import {
-  type Epoch,
-  failedAttempt,
-  invariant,
-  returnedEarly,
-  sameName,
-  type StartTimer,
-  type StopTimer,
-} from '@systole/kernel';
+import { type Epoch, invariant, returnedEarly, sameName, type StartTimer, type StopTimer } from '@systole/kernel';
 import {
   afterFailure,
   afterSuccess,
@@ -30,6 +22,7 @@ import {
 } from './choose-device.ts';
 import type { FenceAction, FenceOutcome } from '../contract/fencing-event.ts';
 import { cutOffReason, type OfferedDevice, type Perform, type Query, watchdogDevice } from '../contract/message.ts';
+import { describeAttempts, type FailedAttempt } from './attempt-text.ts';
 
 /** Factor added to device timeouts to allow for messaging and scheduling delays. */
 const allowance = 1.2;
@@ -80,6 +73,7 @@ export interface FencingResult {
   readonly devices: readonly string[];
   readonly executor?: string;
   readonly reason: string;
+  readonly code?: 'returned-early';
   readonly setbacks?: readonly string[];
 }
 
@@ -132,7 +126,8 @@ export class FencingOperation {
   #cancelReason: string | undefined;
   /** The operation was cancelled with some power supplies already off, and is switching them back on. */
   #isRestoring = false;
-  readonly #failures: string[] = [];
+  readonly #failures: FailedAttempt[] = [];
+  #hasReturnedEarly = false;
   readonly #rejected: string[] = [];
   readonly #around: () => FencingContext;
   readonly #emit: (effect: OperationEffect) => void;
@@ -207,6 +202,7 @@ export class FencingOperation {
     if (!isWaiting || !this.#hasRequestedReset || client === 'te') return false;
     if (isBack) {
       this.#emit({ type: 'targetReturned' });
+      this.#hasReturnedEarly = true;
       this.#end('refused', `${target} ${returnedEarly}`);
     } else if (!this.#around().isQuorate) {
       this.#phase = 'awaitingQuorum';
@@ -238,9 +234,10 @@ export class FencingOperation {
     const signOfLife = isBack ? 'has rejoined' : isJoining ? 'is responding again' : undefined;
     // The view changes when the target resets. That is not a failure, and the DC asks again as soon as there is quorum.
     const isInterrupted = !this.#around().isQuorate && this.#failures.length === 0;
-    this.#failures.push(
-      failedAttempt(watchdogDevice, signOfLife === undefined ? this.#whyUnconfirmed : `the target ${signOfLife}`),
-    );
+    this.#failures.push({
+      device: watchdogDevice,
+      reason: signOfLife === undefined ? this.#whyUnconfirmed : `the target ${signOfLife}`,
+    });
     if (signOfLife !== undefined && client === 'te') this.#end('refused', `cancelled: ${target} ${signOfLife}`);
     else if (isInterrupted && client === 'te')
       this.#end('refused', 'cancelled: the watchdog wait starts again once the membership has settled with quorum');
@@ -275,7 +272,7 @@ export class FencingOperation {
         else
           this.#end(
             'timedOut',
-            [`timed out after ${this.totalTimeoutMs} ms`, ...this.#failures.slice(0, 1)].join('; '),
+            [`timed out after ${this.totalTimeoutMs} ms`, ...describeAttempts(this.#failures.slice(0, 1))].join('; '),
           );
         break;
     }
@@ -394,7 +391,7 @@ export class FencingOperation {
     if (this.#plan === undefined) return;
     if (this.#cancelReason === undefined) this.#emit({ type: 'attempted', step, isOk: false });
     this.#hadTimeout ||= wasLate;
-    this.#failures.push(failedAttempt(step.device, reason, step.peer));
+    this.#failures.push({ device: step.device, reason, executor: step.peer });
     if (this.#cancelReason !== undefined && this.#progress.phase !== 'on') {
       this.#rollBack(this.#cancelReason);
       return;
@@ -471,7 +468,7 @@ export class FencingOperation {
   /** Rejects the success that the devices have reported. */
   #tryNextDevice(reason: string): void {
     if (this.#plan === undefined) return;
-    this.#failures.push(failedAttempt(this.#claims, reason));
+    this.#failures.push({ device: this.#claims, reason });
     this.#rejected.push(...this.#progress.done);
     this.#progress = { ...afterFailure(this.#plan, { ...this.#progress, phase: 'whole' }, true), done: [] };
     this.#timer('total', this.totalTimeoutMs ?? this.request.timeoutMs);
@@ -497,9 +494,10 @@ export class FencingOperation {
     const { isTargetInContact, watchdogMs } = this.#around();
     // Silence proves a reset only if it was unbroken and this partition has quorum.
     if (isTargetInContact || watchdogMs === 0) {
-      this.#failures.push(
-        failedAttempt(watchdogDevice, isTargetInContact ? 'the target is still responding' : this.#whyUnconfirmed),
-      );
+      this.#failures.push({
+        device: watchdogDevice,
+        reason: isTargetInContact ? 'the target is still responding' : this.#whyUnconfirmed,
+      });
       this.#giveUp();
       return;
     }
@@ -532,12 +530,12 @@ export class FencingOperation {
     this.#end(this.#hadTimeout ? 'timedOut' : 'failed', this.#setbacks.join('; '));
   }
 
-  /** One sentence for each failed attempt. */
   get #setbacks(): readonly string[] {
-    const unusable = this.#progress.missing.map((id) =>
-      failedAttempt(id, `no node can use it for ${this.request.target}`),
-    );
-    return [...unusable, ...this.#failures];
+    const unusable = this.#progress.missing.map((id) => ({
+      device: id,
+      reason: `no node can use it for ${this.request.target}`,
+    }));
+    return describeAttempts([...unusable, ...this.#failures]);
   }
 
   #end(outcome: FenceOutcome, reason: string, devices: readonly string[] = this.#progress.done): void {
@@ -552,6 +550,7 @@ export class FencingOperation {
         devices: outcome === 'ok' ? devices : [],
         reason,
         ...(executor === undefined ? {} : { executor }),
+        ...(this.#hasReturnedEarly && { code: 'returned-early' }),
         ...(outcome === 'ok' && setbacks.length > 0 ? { setbacks } : {}),
       },
     });

@@ -1,7 +1,6 @@
 /** `systole cluster stop`. With `--wait`, the services move before the daemon stops, while the node can still take them back. */
 import type { StatusReport } from '@systole/api';
 import { clusterOption } from '@systole/cib';
-import { killedHeadline } from '@systole/diagnostics/outcome/killed-programs';
 import type { PlannedChange } from '@systole/diagnostics/outcome/verdict';
 import { emptied, unspecific } from '@systole/diagnostics/outcome/wanted-state';
 import { sh, SystoleError } from '@systole/kernel';
@@ -74,7 +73,7 @@ async function drain(context: Context, node: string, waitMs: number): Promise<vo
     const change = { ...planned, command: 'cluster stop', isForced: false };
     await waitForResult(context, waitMs, { wanted: unspecific, change }).catch((error: unknown) => {
       // The services have moved, so the command continues, and reports the kill at its end.
-      if (!(error instanceof SystoleError) || !error.message.startsWith(killedHeadline)) throw error;
+      if (!(error instanceof SystoleError) || error.details['isOnlyKilled'] !== true) throw error;
     });
     // Another node may have left in the meantime.
     await warnOfQuorumLoss(context, node, 'stop');

@@ -10,7 +10,6 @@ import {
   type TimelineRow,
   type TransitionRecord,
   transitionsIn,
-  withPartName,
 } from '@systole/diagnostics/history/timeline';
 import type { Context } from '../../shell/context.ts';
 import { type HistoryFilter, applyFilter } from '../../shell/history-filter.ts';
@@ -36,14 +35,9 @@ export async function events(context: Context, args: readonly string[]): Promise
   const logged = await timeline(context, since, context.filter);
   const status = await context.client.status();
   const names = namesIn(status);
-  // The ID `address` must not select the addresses of other services.
-  const matches = (row: TimelineRow, word: string): boolean =>
-    concerns(row, word) || (names.partOf(word) === undefined && concerns(withPartName(row, names), word));
-  const rows = logged.filter((row) => words.every((word) => matches(row, word)));
+  const rows = logged.filter((row) => words.every((word) => concerns(row, word, names)));
   const all = onlineMembers(status);
-  context.answer(rows, () =>
-    rows.length === 0 ? 'no events found' : table(rows.map((row) => eventCells(withPartName(row, names), all))),
-  );
+  context.answer(rows, () => (rows.length === 0 ? 'no events found' : table(rows.map((row) => eventCells(row, all)))));
 }
 
 const onlineMembers = ({ nodes }: StatusReport): number =>

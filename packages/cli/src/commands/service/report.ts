@@ -60,7 +60,7 @@ export async function needSuccess(
   }
   const { cause, code = 'failed', node, reasonCode } = rollback;
   const details = reasonCode === reasonCodes.notStarted ? await whyNotStarted(context) : logOf(progress);
-  const advice = hints.get(reasonCode) ?? '';
+  const advice = hints.get(reasonCode === reasonCodes.notAnswering ? reasonCodes.notReady : reasonCode) ?? '';
   const result =
     warnings.length === 0
       ? `${outcome.restored ?? ''}.`

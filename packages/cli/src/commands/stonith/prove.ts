@@ -29,7 +29,7 @@ export async function proveFencing(context: Context, [target = '']: readonly str
       await client.fence({ target, action: 'reboot' });
       context.remark(`${target} was fenced; if it stays off, run: ${sh`systole node power on ${target}`}`);
     } catch (error) {
-      if (!(error instanceof SystoleError && error.message.includes(returnedEarly))) throw error;
+      if (!(error instanceof SystoleError && error.details['reasonCode'] === 'returned-early')) throw error;
       context.remark(`${target} ${returnedEarly}`);
     }
   });
