@@ -7,7 +7,9 @@ import {
   checkXPath,
   clusterOption,
   clusterRecoveryClass,
+  commandFor,
   type Configuration,
+  configuredNames,
   fenceDevicesIn,
   metaAttribute,
   temporaryConstraint,
@@ -123,10 +125,14 @@ function permissions({ acls }: Configuration): readonly Finding[] {
  */
 function leftovers(configuration: Configuration, items: readonly Item[]): readonly Finding[] {
   const found: Finding[] = [];
+  const names = configuredNames(configuration);
   for (const { id } of configuration.constraints) {
     const resource = temporaryConstraint(id)?.resource;
-    if (resource !== undefined)
-      found.push(warning(id, `${id} is left over from resource move or ban`, `systole resource clear ${resource}`));
+    if (resource === undefined) continue;
+    const text = names.isOfService(resource)
+      ? `an earlier move of ${names.serviceOf(resource)} is still in effect`
+      : `${id} is left over from resource move or ban`;
+    found.push(warning(id, text, commandFor(names, 'clear', resource)));
   }
   if (clusterOption(configuration, 'maintenance-mode'))
     found.push({
@@ -138,7 +144,9 @@ function leftovers(configuration: Configuration, items: readonly Item[]): readon
     if (isOptions(item) || item.kind === 'constraint' || !('meta' in item.value)) continue;
     const meta = unconditionalValues(item.value.meta);
     if (metaAttribute(meta, 'target-role') === 'Stopped')
-      found.push(warning(item.id, `${item.id} is disabled (target-role=Stopped)`, `systole resource start ${item.id}`));
+      found.push(
+        warning(item.id, `${names.of(item.id)} is disabled (target-role=Stopped)`, commandFor(names, 'start', item.id)),
+      );
     if (!metaAttribute(meta, 'is-managed'))
       found.push(
         warning(item.id, `${item.id} is unmanaged, so it is not recovered`, `systole resource manage ${item.id}`),

@@ -47,6 +47,10 @@ const meaningsIn = ({ constraints }: Configuration, names: ResourceNames): Reado
 export const commandFor = (names: ResourceNames, verb: ServiceVerb, id: string, ...args: readonly string[]): string =>
   ['systole', ...names.command(verb, id), ...args].map((word) => sh`${word}`).join(' ');
 
+/** The command that shows the events of a resource, or of its whole service. */
+export const historyCommand = (names: ResourceNames, id: string): string =>
+  sh`systole history ${names.isOfService(id) ? 'service' : 'resource'} ${names.serviceOf(id)}`;
+
 const rowsIn = (configuration: Configuration): readonly NamedRow[] =>
   knownRows.getOrInsertComputed(configuration, () => {
     const primitives = new Map(allPrimitives(configuration.resources).map((one) => [one.id, one]));

@@ -24,7 +24,8 @@ export const history: Level = {
     },
     {
       word: 'resource',
-      summary: 'show the events of a resource',
+      aliases: ['service'],
+      summary: 'show the events of a resource, or of all parts of a service',
       safety: 'read-only',
       arguments: [many('RESOURCE', 'resource')],
       run: async (context, args) => (await timelineCommands()).events(context, args),

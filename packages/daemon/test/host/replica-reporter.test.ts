@@ -19,7 +19,7 @@ async function published(...states: readonly string[]): Promise<readonly string[
     node,
     report: () =>
       Promise.resolve({ ...factsOf(cib).report, quorate: true, transition: { state: 'idle' } } as StatusReport),
-    setAttributes: (target, update) => {
+    publish: ({ node: target, values: update }) => {
       cib = withAttributeUpdate(cib, { node: target, values: update });
       return Promise.resolve(values.push(...Object.values(update)));
     },

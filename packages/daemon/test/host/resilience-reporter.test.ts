@@ -31,7 +31,7 @@ function reporterOn(dc: string, alerts: readonly object[] = [{ id: 'mail' }], pr
   const reporter = new ResilienceReporter({
     node,
     resilience: { current: () => Promise.resolve(result as Resilience) },
-    setAttributes: (values) => Promise.resolve(published.push(values['#resilience'])),
+    publish: ({ values }) => Promise.resolve(published.push(values['#resilience'])),
   });
   const check = async (...results: readonly Partial<Resilience>[]) => {
     for (result of results) if (alertCheck(node, reporter).isNeeded()) await reporter.check();

@@ -1,7 +1,7 @@
 /** Derives findings from a status report: what is wrong with the cluster, why, and how to fix it. */
 import type { StatusReport, StatusFinding } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
-import { commandFor } from '@systole/cib';
+import { commandFor, historyCommand } from '@systole/cib';
 import { listed, printable, sh } from '@systole/kernel';
 import { endMaintenance, startAll, removeConstraint } from '@systole/language/edits/remedies';
 import { formatSpan, formatTime } from '../text/time.ts';
@@ -195,7 +195,7 @@ const multipleActiveFindings = ({ ranTwice = [], resources }: StatusReport): rea
     const names = namesIn({ resources });
     const name = names.of(resource);
     const text = `${name} ran on ${nodes.join(' and ')} at the same time (split brain)`;
-    const history = `to see what happened: ${sh`systole history resource ${names.serviceOf(resource)}`}`;
+    const history = `to see what happened: ${historyCommand(names, resource)}`;
     const common = { code: 'resource.twice', since: at * 1000, about: { resource }, cures: [] };
     if (isHarmless === true) return { ...common, level: 'note', text, advice: history };
     const advice = `check its data; ${history}; afterwards, clear this error: ${commandFor(names, 'cleanup', resource)}`;

@@ -1,7 +1,8 @@
 /** Reports a move, a recovery, a start or a tolerated check failure that takes too long. */
 import type { StatusFinding, StatusReport } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
-import { listed, sh } from '@systole/kernel';
+import { historyCommand } from '@systole/cib';
+import { listed } from '@systole/kernel';
 import { failingChecks, isUnavailable, type Service, servicesOf, toleratedInterruptionMs } from '@systole/pe/services';
 import type { FindingFacts } from './facts.ts';
 import { isSteady } from './running.ts';
@@ -26,7 +27,7 @@ export function interruptionFindings(
         level: 'error',
         text: `${namesIn(report).of(name)} has been unavailable for more than ${toleratedInterruptionMs / 1000} s`,
         since,
-        advice: `for details: ${sh`systole history resource ${name}`}`,
+        advice: `for details: ${historyCommand(namesIn(report), name)}`,
         about: { resource: name },
         cures: [],
       },
@@ -56,7 +57,7 @@ export function slowStartFindings(
       code: 'resource.slowStart',
       level: 'note',
       text: `${listed(names)} ${names.length === 1 ? 'has' : 'have'} not started within ${toleratedInterruptionMs / 1000} s`,
-      advice: `for details: ${sh`systole history resource ${first}`}`,
+      advice: `for details: ${historyCommand(namesIn(report), first)}`,
       about: second === undefined ? { resource: first } : {},
       cures: [],
     },

@@ -147,7 +147,7 @@ function standby({ name }: NodeRow, { resources, transition }: StatusReport, fac
     ...rest,
     level: 'warning',
     text: `${text}, but ${listed(names)} ${names.length === 1 ? 'is' : 'are'} still running there`,
-    advice: `for details: ${sh`systole explain ${first}`}`,
+    advice: `for details: ${sh`systole explain ${namesIn({ resources }).serviceOf(first)}`}`,
   };
 }
 

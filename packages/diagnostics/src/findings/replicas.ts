@@ -210,7 +210,7 @@ export const stoppedCopyFindings = ({
           text: `the replica of ${service}'s data on ${peer} is not running`,
           advice: isInStandby
             ? `${service} cannot fail over while ${peer} is in standby; to end that, run: ${sh`systole node online ${peer}`}`
-            : `until it starts, ${service} cannot fail over; if it does not start, run: ${sh`systole explain ${resource}`}`,
+            : `until it starts, ${service} cannot fail over; if it does not start, run: ${sh`systole explain ${service}`}`,
           about: { resource, node: peer },
           cures: [],
         };

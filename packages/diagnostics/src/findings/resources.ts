@@ -149,9 +149,10 @@ const sinceOf = (failure: FailureRow | undefined): Pick<StatusFinding, 'since'> 
 /** The command that shows the cause of a failure: the service's log, or the agent's output in the history. */
 export function logCommand(resource: string, { agent = '', partOf }: Pick<ResourceRow, 'agent' | 'partOf'>): string {
   if (partOf?.kind === 'program') return sh`systole service logs ${partOf.service}`;
+  if (partOf !== undefined) return sh`systole history service ${partOf.service}`;
   return /^(?:systemd:|service:|lsb:|ocf:systole:command$)/.test(agent)
     ? sh`systole resource logs ${resource}`
-    : sh`systole history resource ${partOf?.service ?? resource}`;
+    : sh`systole history resource ${resource}`;
 }
 
 const logAdvice = (row: ResourceRow, node: string | undefined): string =>

@@ -1,5 +1,7 @@
 /** The incident for services whose move, start or tolerated check failure has lasted so long that it is an outage. */
 import type { Incident, StatusReport } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
+import { historyCommand } from '@systole/cib';
 import { diagnosticText, sh } from '@systole/kernel';
 import { are } from './phrases.ts';
 import { type Situation, summaryOf } from './situation.ts';
@@ -36,12 +38,12 @@ export function interruptedServices(situation: Situation, earlier: readonly Inci
   ];
 }
 
-function nextStep(name: string, { transition }: StatusReport, isCheckFailing: boolean): string {
-  const { running = [], remaining = [] } = transition;
-  const history = sh`systole history resource ${name}`;
+function nextStep(name: string, report: StatusReport, isCheckFailing: boolean): string {
+  const { running = [], remaining = [] } = report.transition;
+  const history = historyCommand(namesIn(report), name);
   if (isCheckFailing)
     return `The cluster waits for health-check-tolerance to expire before it recovers it. For details, run: ${history}`;
   return running.length + remaining.length > 0
     ? `The cluster is still working on it. To follow its steps, run: ${history}`
-    : `No action is in progress at the moment. To see why, run: ${sh`systole explain ${name}`}`;
+    : `No action is in progress at the moment. To see why, run: ${sh`systole explain ${namesIn(report).serviceOf(name)}`}`;
 }

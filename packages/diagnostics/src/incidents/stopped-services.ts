@@ -43,7 +43,7 @@ export const missingPrimaries = (situation: Situation): readonly Incident[] =>
         details: [...replicas.map(diagnosticText), ...dependentsText(dependents, [clone], names)],
         next:
           finding.cause === undefined
-            ? `To see why${names.partOf(clone) === undefined ? ' no instance is promoted' : ''}, run: ${sh`systole explain ${clone}`}`
+            ? `To see why${names.partOf(clone) === undefined ? ' no instance is promoted' : ''}, run: ${sh`systole explain ${names.serviceOf(clone)}`}`
             : instruction(finding.advice ?? ''),
         resources: distinct([clone, ...namesOf(members), ...dependents]),
       };
@@ -81,7 +81,7 @@ export function stoppedServices(situation: Situation): readonly Incident[] {
         about.resource === undefined || services.some((one) => one === situation.services.named(about.resource ?? '')),
     );
     const [{ name, top, rows }] = services as [Service];
-    const explain = sh`systole explain ${rows[0]?.parts === undefined ? name : top}`;
+    const explain = sh`systole explain ${situation.names.serviceOf(rows[0]?.parts === undefined ? name : top)}`;
     return {
       ...summaryOf([...own, ...hints]),
       key: `resource ${name}`,

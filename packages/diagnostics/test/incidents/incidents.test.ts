@@ -40,7 +40,10 @@ const stopped = (id: string, more = {}) => resource(id, { role: 'Stopped', nodes
 
 describe('a failing health check', () => {
   const reason = 'health check failed: http://localhost/: no answer in 5000 ms (health-check-timeout)';
-  const failures = ['n1', 'n2'].map((on) => failure('www', on, { ...error(reason), isSelfHealing: true }));
+  const reasonCode = 'check-timed-out';
+  const failures = ['n1', 'n2'].map((on) =>
+    failure('www', on, { ...error(reason), result: { ...error(reason).result, reasonCode }, isSelfHealing: true }),
+  );
 
   describe('that is being tolerated', () => {
     const failing = (ms: number) => [
@@ -62,7 +65,7 @@ describe('a failing health check', () => {
   });
 
   test('of a service that is left running is one error, which names the likely causes', () => {
-    const degraded = [{ resource: 'www', node: 'n2', reason, healthCheck: 'unhealthy' } as const];
+    const degraded = [{ resource: 'www', node: 'n2', reason, reasonCode, healthCheck: 'unhealthy' } as const];
     const found = incidents({ resources: [resource('www', { nodes: ['n2'] })], failures, degraded });
     expect(found).toMatchObject([{ level: 'error', title: 'www is running on n2, but is unhealthy' }]);
     expect(found[0]?.details.join(' ')).toMatch(/dependency.*set health-check-timeout DURATION/u);

@@ -25,7 +25,7 @@ async function boot(state: string, script = wiki) {
   const [updates, problems] = [[] as boolean[], [] as string[]];
   const marks = await LocalDataMarks.open(state, {
     node,
-    setAttributes: (values, isPrivate) => {
+    publish: ({ values, isPrivate = false }) => {
       updates.push(isPrivate);
       return Promise.resolve((node.cib = withAttributes(node.cib, 'n1', values)));
     },

@@ -95,7 +95,7 @@ test('a problem is logged once, and published until the members know it', async 
     }),
     nameProblems: () => names,
     cib: () => emptyCib,
-    setAttributes: (values) => Promise.resolve(published.push(values)),
+    publish: ({ values }) => Promise.resolve(published.push(values)),
     record: (_level, event) => events.push(event),
   });
   reporter.start();
