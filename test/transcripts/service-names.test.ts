@@ -1,22 +1,23 @@
 /** Whatever goes wrong, an operator of services reads no generated ID, and is never sent to `systole resource`. */
 import { composeMessage } from '@systole/alerts/message-text';
 import type { NotifiableEvent } from '@systole/alerts/notifiable-event';
-import { configuredNames, diff } from '@systole/cib';
+import { configuredNames, diff, type StoredPurpose, withPurpose } from '@systole/cib';
 import { editByLines } from '@systole/language/edits/line';
 import { expect, test } from 'vitest';
 import { volume } from '../../packages/status/test/resilience-support.ts';
 import { OperatedCluster } from './operated-cluster.ts';
 
 const marks = (service: string, role: string): string => `systole-service=${service} systole-role=${role}`;
-const unit = (id: string, name: string): string => `primitive ${id} systemd:${name} op monitor interval=1s`;
+const program = (id: string, name: string): string =>
+  `primitive ${id} ocf:systole:command params command=${name} op monitor interval=1s`;
 const address = (id: string, ip: string): string =>
   `primitive ${id} ocf:systole:vip params ip=${ip} op monitor interval=1s`;
 
 const statements = [
   'property fencing-enabled=false',
   'rsc_defaults resource-stickiness=100 self-healing=true',
-  unit('web-server', 'nginx'),
-  unit('web-server2', 'php-fpm'),
+  program('web-server', 'nginx'),
+  program('web-server2', 'php-fpm'),
   'group web-servers web-server2 web-server',
   `clone web web-servers meta hot-standby=true allow-duplicates=true interleave=true client-probes=false ${marks('web', 'main')}`,
   address('web-ip', '10.0.0.100'),
@@ -24,7 +25,7 @@ const statements = [
   `group web-ips web-ip web-ip2 meta allow-duplicates=true ${marks('web', 'address')}`,
   'colocation web-ip-with-web 1000: web-ips web',
   address('wiki-ip', '10.0.0.102'),
-  unit('wiki-server', 'mediawiki'),
+  program('wiki-server', 'mediawiki'),
   `group wiki wiki-ip wiki-server meta client-probes=false ${marks('wiki', 'main')}`,
   ...volume,
   'primitive jobs-server ocf:systole:command params command="python3 a.py" op monitor interval=1s',
@@ -32,6 +33,13 @@ const statements = [
   `group jobs jobs-server jobs-server2 meta ${marks('jobs', 'main')}`,
   'order jobs-after-wiki Mandatory: wiki jobs symmetrical=false',
 ];
+const purposes: Readonly<Record<string, StoredPurpose>> = {
+  'web-ip-with-web': 'address',
+  'wiki-data-nodes': 'volume-nodes',
+  'wiki-with-data': 'volume',
+  'wiki-after-data': 'volume',
+  'jobs-after-wiki': 'needs',
+};
 const services = ['web', 'wiki', 'jobs'];
 const leak =
   /\b(?:web|wiki|jobs)-(?:servers?|ips?|volume|data|with|after)\d*\b|cli-(?:prefer|ban)|systole (?:history )?resource /;
@@ -41,11 +49,13 @@ function running(): OperatedCluster {
   const { nodes } = cluster;
   const { cib } = nodes.node('n1');
   const facts = { now: nodes.wall(), node: 'n1', nodes: ['n1', 'n2', 'n3'], resources: [] };
-  const configuration = editByLines(
+  const written = editByLines(
     cib,
     statements.map((line) => `configure ${line}`),
     facts,
   ).draft.finish();
+  const constraints = written.constraints.map((one) => withPurpose(one, purposes[one.id]));
+  const configuration = { ...written, constraints };
   nodes.ask('n1', { type: 'change', change: diff(cib, { ...cib, configuration }), user: 'root', isUnchecked: true });
   for (const [node, score] of Object.entries({ n1: '10', n2: '5' }))
     nodes.ask('n1', {

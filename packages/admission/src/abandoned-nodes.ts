@@ -15,6 +15,8 @@ export function abandonedNodes(before: Cib, after: Cib, now: number): readonly V
   return absent
     .filter((node) => old?.nodeByName.get(node)?.isUnclean === false && next?.nodeByName.get(node)?.isUnclean === true)
     .map((node) => ({
+      code: 'node.abandoned',
+      fields: [node],
       level: 'warning',
       ...(isFenced && { fences: node }),
       text: `${node} ${isFenced ? 'will be fenced' : 'becomes unclean'}, because its daemon is down and it may still be running resources`,

@@ -139,6 +139,7 @@ function decide(violations: readonly Violation[], override: Override | undefined
 }
 
 const schemaViolation = ({ path, message, advice = 'correct or remove it' }: Problem): Violation => ({
+  code: 'schema.invalid',
   level: 'error',
   text: `${path}: ${message}`,
   advice,
@@ -181,8 +182,8 @@ function clashes(
   const errors = errorsOf(after);
   const added = errors.length === 0 ? [] : addedFindings(errorsOf(before), errors);
   const expected = added.length === 0 ? undefined : intended();
-  return (expected === undefined ? [] : addedFindings(errorsOf(expected), added)).map(({ id = '', text }) =>
-    suspicious(id, `together with a concurrent change: ${text}`, 'see systole history changes'),
+  return (expected === undefined ? [] : addedFindings(errorsOf(expected), added)).map(({ code, id = '', text }) =>
+    suspicious([code, id], `together with a concurrent change: ${text}`, 'see systole history changes'),
   );
 }
 
@@ -203,7 +204,7 @@ function guards(
   if (before.configuration === after.configuration) return [];
   return [
     ...(isBesidePacemaker ? secondManager(after) : []),
-    ...secondNames(before, after, now),
+    ...secondNames(before, after, now).map((finding) => ({ ...finding, code: 'resource.renamed' })),
     ...(source === undefined ? [] : volumeViolations(before.configuration, after.configuration, source)),
   ];
 }
@@ -213,6 +214,7 @@ function secondManager({ configuration }: Cib): readonly Violation[] {
   if (configuration.resources.length === 0 || clusterOption(configuration, 'maintenance-mode')) return [];
   return [
     {
+      code: 'takeover.secondManager',
       level: 'error',
       text: 'Pacemaker still manages the services on this machine, and two cluster managers would both start and stop them',
       advice:

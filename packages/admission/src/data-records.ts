@@ -30,7 +30,7 @@ function lossOf(lost: LostRecord): Violation {
   const { top, primitive, record, given, isRemoved } = lost;
   if (record.node === undefined || record.node === given?.node)
     return suspicious(
-      top.id,
+      ['data.mountsLost', top.id],
       `${primitive.id} has its data in ${listed(record.mounts)}, and this change would let it start on an empty mount point`,
       `keep "meta data-mounts=${record.mounts.join(':')}", or use --force if the data has moved`,
     );
@@ -40,7 +40,11 @@ function lossOf(lost: LostRecord): Violation {
       ? `declare that it needs no local data: ${sh`systole service set ${top.id} --no-data`}`
       : `give that data up: ${sh`systole service abandon-data ${top.id} ${given.node}`}`;
   const storage = record.declared === undefined ? '' : ` data-storage=${record.declared}`;
-  return error(top.id, placeText(lost), `write "meta data-node=${record.node}${storage}", or ${alternative}`);
+  return error(
+    ['data.nodeLost', top.id],
+    placeText(lost),
+    `write "meta data-node=${record.node}${storage}", or ${alternative}`,
+  );
 }
 
 /** `service add` may choose a node by itself, without knowing of the removed service. */
@@ -48,7 +52,11 @@ function otherDataFrom(lost: LostRecord): readonly Violation[] {
   const { top, record, given, isRemoved } = lost;
   if (!isRemoved || record.node === undefined || (given?.node ?? record.node) === record.node) return [];
   return [
-    suspicious(top.id, placeText(lost), `use ${sh`--data-from ${record.node}`}, or give that data up with --force`),
+    suspicious(
+      ['data.nodeChanged', top.id],
+      placeText(lost),
+      `use ${sh`--data-from ${record.node}`}, or give that data up with --force`,
+    ),
   ];
 }
 
@@ -62,7 +70,7 @@ function withoutDataNode(before: Configuration, after: Configuration): readonly 
     const metas = [...resourcesWithin(top).map(({ meta }) => meta), after.resourceDefaults];
     if (!metas.some((meta) => unconditionalValues(meta).get('data-storage') === 'local')) return [];
     return suspicious(
-      top.id,
+      ['data.noNode', top.id],
       `${top.id} has data-storage=local, and could start on a node without its data`,
       'name the node that has the data: meta data-node=NODE',
     );

@@ -12,8 +12,8 @@ const harmOf = (configuration: Configuration): readonly Finding[] => [
 
 export function addedHarm(before: Configuration, after: Configuration): readonly Violation[] {
   const found = harmOf(after);
-  return (found.length === 0 ? [] : addedFindings(harmOf(before), found)).map(({ id = '', text, advice }) => ({
-    ...suspicious(id, text, advice),
+  return (found.length === 0 ? [] : addedFindings(harmOf(before), found)).map(({ code, id = '', text, advice }) => ({
+    ...suspicious([code, id], text, advice),
     isAcceptedByPacemaker: true,
   }));
 }

@@ -16,6 +16,8 @@ export function storedMasks(before: Configuration, after: Configuration): readon
     if (old !== undefined && masksIn(item) <= masksIn(old)) return [];
     const advice =
       'enter the complete value; to get the configuration with its secrets, run as root: systole configure save FILE';
-    return [error(item.id, `${item.id}: the mask ${hidden} cannot be stored in place of a secret`, advice)];
+    return [
+      error(['secret.mask', item.id], `${item.id}: the mask ${hidden} cannot be stored in place of a secret`, advice),
+    ];
   });
 }

@@ -12,7 +12,7 @@ export function limited(violations: readonly Violation[]): readonly Violation[] 
   const text = `and ${violations.length - reportedMax} more`;
   return [
     ...violations.slice(0, reportedMax),
-    { level: 'warning', text, advice: 'run systole verify to list them all' },
+    { code: 'findings.omitted', level: 'warning', text, advice: 'run systole verify to list them all' },
   ];
 }
 

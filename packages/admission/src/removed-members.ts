@@ -22,7 +22,7 @@ export function removedMembers(before: Cib, after: Cib, listed: readonly string[
     .filter((node) => !remaining.includes(node))
     .flatMap((node): readonly Violation[] => {
       const running = mayStillRun(before, node);
-      if (running !== undefined) return [{ level: 'error', ...running }];
+      if (running !== undefined) return [{ code: 'member.mayStillRun', fields: [node], level: 'error', ...running }];
       const isListed = listed.includes(node);
       const isOnline = before.status.nodes.some(
         ({ id, name = id, inCluster }) => name === node && inCluster === 'true',
@@ -30,6 +30,8 @@ export function removedMembers(before: Cib, after: Cib, listed: readonly string[
       if (!isListed && !isOnline) return [];
       return [
         {
+          code: 'member.stays',
+          fields: [node],
           level: isListed && hasOtherEffect ? 'warning' : 'error',
           text: `${node} stays a member of the cluster, because a configuration change cannot remove it`,
           advice: sh`to remove it, run: systole cluster remove ${node} --drain`,

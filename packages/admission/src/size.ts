@@ -96,6 +96,7 @@ export function sizeViolation({ configuration, status }: CibSize, bytesMax: numb
   const parts = `configuration ${formatBytes(configuration)}, status ${formatBytes(status)}`;
   const share = Math.floor((100 * total) / bytesMax);
   return {
+    code: 'size.cib',
     level: total > bytesMax ? 'error' : 'warning',
     text: `the CIB needs ${formatBytes(total)} (${parts}), which is ${share} % of its limit of ${formatBytes(bytesMax)}`,
     advice: 'delete unused resources or shorten large values; if message_max is set in systole.yaml, raise it',
@@ -117,6 +118,7 @@ export function messageViolations(payload: object, bytesMax: number): readonly V
   if (bytes <= bytesMax) return [];
   return [
     {
+      code: 'size.exceeded',
       level: 'error',
       text: `the change needs a message of ${formatBytes(bytes)}, and the limit (message_max) is ${formatBytes(bytesMax)}`,
       advice: `split it into smaller changes, or ${useFile}`,

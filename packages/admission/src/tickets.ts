@@ -20,6 +20,7 @@ export function ticketViolations(before: readonly TicketState[], after: readonly
         texts.push(`the value of ${excerpt(name)} of ticket ${excerpt(id)} is longer than ${ticketValueMax} bytes`);
   }
   return texts.map((text) => ({
+    code: 'ticket.tooManyAttributes',
     level: 'error',
     text,
     advice: 'delete what is no longer needed; see systole site ticket show',

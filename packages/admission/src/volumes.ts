@@ -51,7 +51,7 @@ const serviceCommand = (configuration: Configuration, volume: Volume, verb: stri
 
 const deletion = (live: Configuration, volume: Volume): Violation =>
   error(
-    volume.clone,
+    ['volume.deleted', volume.clone],
     `this change would delete the replicated volume ${volume.name}, and leave its data on unmounted disks`,
     `keep ${volume.clone} in the configuration, or remove the service and copy its data back: ${serviceCommand(live, volume, 'remove')}`,
   );
@@ -66,7 +66,7 @@ const disksOf = ({ copies }: Volume): string =>
 function redefinition(live: Configuration, from: Volume, to: Volume): readonly Violation[] {
   const { name, primitive } = from;
   const refusal = (effect: string, advice: string): Violation =>
-    error(primitive, `this change would ${effect} the replicated volume ${name}`, advice);
+    error(['volume.changed', primitive, effect], `this change would ${effect} the replicated volume ${name}`, advice);
   const violations: Violation[] = [];
   if (disksOf(from) !== disksOf(to))
     violations.push(
@@ -118,7 +118,7 @@ function separation(live: Configuration, next: Configuration, from: Volume, to: 
   if (after.length > 0 && exposed.length === 0) return [];
   return [
     error(
-      from.clone,
+      ['volume.detached', from.clone],
       exposed.length === 0
         ? `this change would leave the replicated volume ${from.name} without its service`
         : `this change would let ${exposed.map(({ id }) => id).join(', ')} start without the replicated volume ${from.name}`,
@@ -135,7 +135,7 @@ function revival(volume: Volume, earlier: Iterable<Configuration>): readonly Vio
   if (!isKnown) return [];
   return [
     error(
-      volume.clone,
+      ['volume.restored', volume.clone],
       `this change would bring back the removed volume ${volume.name}, whose disks may no longer have the current data`,
       `leave out ${volume.clone} and its service, and add them again: ${sh`systole service add ${volume.name}`} … --data DIRECTORY --disk DEVICE`,
     ),
@@ -155,7 +155,7 @@ function recordChange(live: Configuration, next: Configuration, volume: Volume, 
   const id = soleCopyId(volume.name);
   return [
     error(
-      id,
+      ['volume.record', id],
       `this change would alter the constraint ${id}, in which the cluster records the only current copy of ${volume.name}`,
       `${from === undefined ? 'leave it out' : 'keep it unchanged'}; to promote an outdated copy, run: ${serviceCommand(next, volume, 'promote')} NODE`,
     ),

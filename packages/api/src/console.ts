@@ -225,6 +225,10 @@ export interface PlanStep {
 
 /** A known configuration mistake. */
 export interface Finding extends Diagnostic<'error' | 'warning'> {
+  /** The rule that is broken, such as `parameter.missing`. */
+  readonly code?: string;
+  /** What distinguishes it from other findings with the same code and id. */
+  readonly fields?: readonly (string | number)[];
   /** The id of the affected object, if any. */
   readonly id?: string;
   /** The offending resource parameter. */

@@ -342,7 +342,9 @@ export class MessageApplier {
         const { operationId = '' } = message;
         const wasOurs = this.#deps.dc.actionEnded(operationId, true, undefined);
         const keys = hasChanged && !wasOurs ? this.#planningKeys(message) : [];
-        const reason = `attributes of ${message.node}: ${Object.keys(message.values).join(' ')}`;
+        const reason = `attributes of ${message.node}: ${Object.keys(message.values)
+          .map((name) => this.#names.attribute(name))
+          .join(', ')}`;
         if (keys.length > 0) this.#deps.loop.settingsChanged(reason, { kind: 'attributes', keys });
         // The transition that cleared the failures was planned with them, so only the next one can start what they
         // blocked.

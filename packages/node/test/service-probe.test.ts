@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { configured } from '../../diagnostics/test/support.ts';
 import type { ProbeEffect, ProbeInput, ProbeOutcome, ProbeTarget } from '../src/probes/contract.ts';
 import { type ProbedService, probedServices, runningSince } from '../src/probes/probed-services.ts';
-import { parseReport } from '../src/probes/reports.ts';
+import { probesFact } from '../src/probes/reports.ts';
 import { ServiceProbe } from '../src/probes/service-probe.ts';
 
 const ip = '10.0.0.100';
@@ -59,7 +59,9 @@ class Cluster {
       callId: this.#service.hasStandbys || self === this.holder ? this.callId : undefined,
       addresses: self === this.holder ? [ip] : [],
       isObserver: true,
-      others: new Map(others.map(([name, { report }]) => [name, parseReport(JSON.stringify(report))])),
+      others: new Map(
+        others.map(([name, { report }]) => [name, probesFact.schema.decode(JSON.stringify(report)) ?? {}]),
+      ),
     };
     for (const effect of this.probes.get(self)?.step(situation, this.#now, input) ?? [])
       this.#step(self, this.#execute(self, effect));
@@ -248,7 +250,7 @@ test("an address that is not on its holder's interfaces is never contacted", () 
 test.for(['{', '{"request":{}}', '{"observations":{"n1":null}}', '{"known":7}'])(
   'the report %s is ignored',
   (value) => {
-    expect(parseReport(value)).toEqual({});
+    expect(probesFact.schema.decode(value ?? '') ?? {}).toEqual({});
   },
 );
 

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import type { ProgramResult, RunOptions } from '../src/resident.ts';
 import { groupGone, stuckMembers, withDeadline } from './deadline.ts';
-import { timeoutReason, timedOut } from './result.ts';
+import { timeoutReason } from './result.ts';
 
 export interface Exit {
   /** Undefined if the program could not be started, timed out or was killed. */

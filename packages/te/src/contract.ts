@@ -4,7 +4,12 @@ import type { Transition, TransitionAction } from '@systole/pe';
 
 export type TransitionInput =
   /** Starts a transition. The previous one must have ended or been aborted. */
-  | { readonly type: 'start'; readonly transitionId: string; readonly transition: Transition }
+  | {
+      readonly type: 'start';
+      readonly transitionId: string;
+      readonly transition: Transition;
+      readonly nameOf?: (resource: string) => string;
+    }
   /** The result of a requested action. Results for transitions that have ended are ignored. */
   | {
       readonly type: 'actionEnded';

@@ -26,6 +26,8 @@ const timeoutDefaultMs = 60_000;
 interface Execution {
   readonly id: string;
   readonly progress: Progress;
+  /** How the reason for an abort names a resource. */
+  readonly nameOf: (resource: string) => string;
   /** The reason for the first abort. */
   abortReason?: string;
   isHeld: boolean;
@@ -71,7 +73,12 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
     switch (input.type) {
       case 'start':
         invariant(this.#current === undefined, 'one current transition at a time');
-        this.#current = { id: input.transitionId, progress: new Progress(input.transition, this.#load), isHeld: false };
+        this.#current = {
+          id: input.transitionId,
+          progress: new Progress(input.transition, this.#load),
+          nameOf: input.nameOf ?? String,
+          isHeld: false,
+        };
         this.#executions.set(input.transitionId, this.#current);
         break;
       case 'actionEnded':
@@ -113,7 +120,7 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
       return;
     }
     const what = input.outcome === 'timedOut' ? 'timed out' : failure(input.exitCode);
-    this.#fail(execution, input.action, `${describe(action)} ${what}`, effects);
+    this.#fail(execution, input.action, `${describe(action, execution.nameOf)} ${what}`, effects);
   }
 
   #timerExpired(id: string, effects: TransitionEffect[]): void {
@@ -123,7 +130,12 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
       const action = progress.transition.actions[index ?? -1];
       if (index === undefined || action === undefined) continue;
       effects.push({ type: 'actionOverdue', transitionId: execution.id, index });
-      this.#fail(execution, index, `timed out waiting for the result of ${describe(action)}`, effects);
+      this.#fail(
+        execution,
+        index,
+        `timed out waiting for the result of ${describe(action, execution.nameOf)}`,
+        effects,
+      );
     }
   }
 
@@ -198,10 +210,10 @@ function answerTimeoutMs(execution: Execution, action: TransitionAction): number
   );
 }
 
-const describe = (action: TransitionAction): string =>
+const describe = (action: TransitionAction, nameOf: Execution['nameOf']): string =>
   action.kind === 'fence'
     ? `fencing of ${action.node ?? '?'} (${action.operation})`
-    : `${action.operation} of ${action.instance ?? action.resource ?? action.key} on ${action.node ?? '?'}`;
+    : `${action.operation} of ${nameOf(action.instance ?? action.resource ?? action.key)} on ${action.node ?? '?'}`;
 
 /** Exit code 0 also ends a transition, for example when a probe finds a resource that was assumed to be stopped. */
 function failure(exitCode: number | undefined): string {

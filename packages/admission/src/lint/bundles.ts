@@ -21,7 +21,7 @@ export function bundleFindings(configuration: Configuration, id: string): readon
   if (clash !== undefined)
     findings.push(
       error(
-        id,
+        ['bundle.nameTaken', id, clash],
         `${id} needs the name ${clash} for a replica, but a node or resource already has that name`,
         `rename the bundle: systole configure rename ${id} NAME`,
       ),
@@ -29,7 +29,7 @@ export function bundleFindings(configuration: Configuration, id: string): readon
   if (runsOnMembers(bundle.primitive.agent))
     findings.push(
       error(
-        id,
+        ['bundle.membersOnly', id],
         `${bundle.primitive.id} is in the bundle ${id}, but it can only run on cluster members`,
         'remove it from the bundle',
       ),
@@ -37,7 +37,7 @@ export function bundleFindings(configuration: Configuration, id: string): readon
   for (const node of machines.filter((name) => resourcesPreferring(configuration, name).includes(id)))
     findings.push(
       warning(
-        id,
+        ['bundle.prefersRemote', id, node],
         `${id} prefers ${node}, but a bundle that contains a primitive can only run on cluster members`,
         'prefer a cluster member, or remove the primitive and let the image start the service',
       ),

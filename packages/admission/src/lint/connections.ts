@@ -25,7 +25,7 @@ export const connections = (configuration: Configuration): readonly Finding[] =>
     if (reaches && node.kind === 'remote') return addresses(configuration, node.name);
     if (reachesGuests && node.kind === 'guest') return guestFindings(configuration, node, foreignPort);
     if (node.kind === 'bundle' && runsBundles(configuration)) return bundleFindings(configuration, node.name);
-    return [{ level: 'warning', id: node.resource, ...findingOf(node) }];
+    return [{ code: 'remote.disabled', fields: [node.name], level: 'warning', id: node.resource, ...findingOf(node) }];
   });
 };
 
@@ -45,7 +45,7 @@ function addresses(configuration: Configuration, name: string): readonly Finding
     ...(port === foreignPort
       ? [
           warning(
-            name,
+            ['remote.foreignPort', name],
             `${name}: port ${foreignPort} belongs to pacemaker-remoted, which is not compatible with Systole`,
             `run systole-remote on ${name} and remove the port: systole resource param ${name} delete port`,
           ),
@@ -55,7 +55,7 @@ function addresses(configuration: Configuration, name: string): readonly Finding
       ? []
       : [
           error(
-            name,
+            ['remote.sameAddress', name, twin.id],
             `${name} and ${twin.id} have the same address, so one machine would act as two nodes`,
             'set a different server parameter for each',
           ),
@@ -63,7 +63,7 @@ function addresses(configuration: Configuration, name: string): readonly Finding
     ...(nodes.some((node) => node.name === name && (node.type ?? 'member') === 'member')
       ? [
           error(
-            name,
+            ['remote.isMember', name],
             `${name} is a cluster member and cannot also be a remote node`,
             'name the connection resource after the remote machine',
           ),

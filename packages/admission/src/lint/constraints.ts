@@ -8,7 +8,9 @@ import { error, warning } from './violation.ts';
 export function constraints(configuration: Configuration, now: number, timeZone: string): readonly Finding[] {
   const expired = configuration.constraints
     .filter((constraint) => isExpired(constraint, now, timeZone))
-    .map(({ id }) => warning(id, `${id} has expired and no longer has any effect`, `delete ${id}`));
+    .map(({ id }) =>
+      warning(['constraint.expired', id], `${id} has expired and no longer has any effect`, `delete ${id}`),
+    );
   return [...expired, ...ineffective(configuration), ...unsatisfiable(configuration)];
 }
 
@@ -54,7 +56,7 @@ function contradictions(list: readonly Constraint[]): readonly Finding[] {
     if (other !== undefined)
       found.push(
         error(
-          constraint.id,
+          ['colocation.contradiction', constraint.id, other.id, pair],
           `${constraint.id} keeps ${pair.replace(' ', ' and ')} together, but ${other.id} keeps them apart, so one of them can never run`,
           'delete one of the two constraints',
         ),
@@ -67,7 +69,7 @@ function contradictions(list: readonly Constraint[]): readonly Finding[] {
     if (against !== undefined && firstAction === 'start' && (constraint.thenAction ?? 'start') === 'start') {
       found.push(
         warning(
-          constraint.id,
+          ['order.againstColocation', constraint.id, against.id, first, then],
           `${constraint.id} starts ${first} before ${then}, but ${against.id} makes the placement of ${first} depend on ${then}: ${first} cannot run anywhere that ${then} cannot`,
           `reverse the colocation: ${then} with ${first}`,
         ),
@@ -98,7 +100,7 @@ function nowhere(configuration: Configuration): readonly Finding[] {
     .filter(([, set]) => nodes.every((node) => set.has(node)))
     .map(([id]) =>
       error(
-        id,
+        ['location.nowhere', id],
         `${id} is banned from every node and can never run`,
         `systole resource clear ${id}, or delete the constraints`,
       ),
@@ -137,7 +139,7 @@ function cyclesIn(
     if (start !== -1) {
       const [cycle, members] = [[...path.slice(start), name].join(' → '), ids.slice(start)];
       const finding = error(
-        ids.at(-1) ?? name,
+        ['order.cycle', ids.at(-1) ?? name, cycle],
         `order constraints form a cycle: ${cycle}`,
         `delete one of ${members.join(', ')}`,
       );

@@ -8,7 +8,7 @@ export const dates = (items: readonly Item[]): readonly Finding[] =>
   items.flatMap((item) =>
     dateProblems(item).map(({ text, isNever }) =>
       warning(
-        item.id,
+        ['rule.neverMatches', item.id, text],
         `${item.id}: ${text}: ${isNever ? 'this can never match' : 'part of it can never match'}`,
         'correct the date in the rule',
       ),

@@ -11,7 +11,7 @@ export function unsafeDuplicates(configuration: Configuration): readonly Finding
       .filter((one) => recoveryOf(configuration, one.id).allowance !== undefined && stateOf(one, top) === 'data')
       .map(({ id }) =>
         error(
-          id,
+          ['resource.unsafeDuplicates', id],
           `${id} stores data but has allow-duplicates=true, so it runs twice in a split brain and can corrupt its data`,
           sh`systole resource meta ${id} set allow-duplicates false`,
         ),

@@ -26,6 +26,17 @@ export function outletViolations(
   if (devices.length === 0) return [];
   const nodes = fenceTargets(configuration);
   return sharedOutlets(devices, configuration.fencingLevels, nodes, ({ agent }) => describe(agent)).map(
-    ({ users, isMistake, text, fix }) => (isMistake ? invalid : warning)(users[1].device.id, text, fix),
+    ({ users, isMistake, text, fix }) =>
+      (isMistake ? invalid : warning)(
+        [
+          isMistake ? 'device.sameOutlet' : 'device.possiblySameOutlet',
+          users[1].device.id,
+          users[0].device.id,
+          users[0].node,
+          users[1].node,
+        ],
+        text,
+        fix,
+      ),
   );
 }

@@ -17,7 +17,7 @@ export function unconfirmedCycles(configuration: Configuration): readonly Violat
     .filter((device) => usesCycle(device) && !confirmsCycle(device))
     .map(({ id }) =>
       warning(
-        id,
+        ['device.unconfirmedCycle', id],
         `fence device ${id} has method=cycle, which can report success while the node is still running, so its resources may run twice`,
         sh`systole resource param ${id} set method onoff`,
       ),
@@ -36,6 +36,10 @@ export const conflictingPlugs = (configuration: Configuration): readonly Violati
     const used = fixedTarget(device) === undefined ? 'pcmk_host_map' : name;
     const text = `${device.id}: ${name} and pcmk_host_map name different plugs, and only ${used} is used`;
     return [
-      warning(device.id, text, `remove ${name}, or correct the map; the TCP port of the device is set with ipport`),
+      warning(
+        ['device.conflictingPlugs', device.id, name],
+        text,
+        `remove ${name}, or correct the map; the TCP port of the device is set with ipport`,
+      ),
     ];
   });

@@ -1,13 +1,17 @@
 /** The result type of lint checks, and helpers that several checks share. */
-import type { Finding } from '@systole/api';
+import type { Finding as ReportedFinding } from '@systole/api';
 import { type AttributeSet, parseBoolean, unconditionalValues } from '@systole/cib';
 
-export type { Finding };
+export interface Finding extends ReportedFinding {
+  readonly code: string;
+}
 
-/** Returns the findings of `after` that are not in `before`. */
+const identityOf = ({ code, id, fields = [] }: Finding): string => JSON.stringify([code, id, ...fields]);
+
+/** Returns the findings of `after` that are not in `before`, whatever their wording. */
 export function addedFindings<T extends Finding>(before: readonly Finding[], after: readonly T[]): readonly T[] {
-  const known = new Set(before.map(({ text }) => text));
-  return after.filter(({ text }) => !known.has(text));
+  const known = new Set(before.map(identityOf));
+  return after.filter((finding) => !known.has(identityOf(finding)));
 }
 
 export const isNo = (text: string | undefined): boolean => parseBoolean(text ?? '') === false;

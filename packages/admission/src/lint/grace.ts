@@ -41,7 +41,8 @@ export function grace(configuration: Configuration): readonly Finding[] {
   const obstacle = graceObstacle(configuration);
   // `cluster init` sets a grace period on virtual machines. A cluster that needs no fencing loses nothing by ignoring it.
   if (obstacle === 'fencingDisabled' && clusterRecoveryClass(configuration) !== 'exclusive') return [];
-  if (obstacle !== undefined) return [{ level: 'warning', ...obstacles[obstacle] }];
+  if (obstacle !== undefined)
+    return [{ code: 'grace.ineffective', fields: [obstacle], level: 'warning', ...obstacles[obstacle] }];
   const devices = fenceDevicesIn(configuration.resources);
   const resetMs = watchdogTimeoutMs(configuration);
   const found: Finding[] = [];
@@ -49,6 +50,8 @@ export function grace(configuration: Configuration): readonly Finding[] {
     const limit = resetMs > 0 && resetMs < graceMs ? `, and the wait ends after ${formatDuration(resetMs)}` : '';
     if (resetMs < 2 * graceMs)
       found.push({
+        code: 'grace.watchdog',
+        fields: [graceMs, resetMs],
         level: 'warning',
         text: `fencing-grace does not stop a watchdog: a node that pauses for longer than its watchdog timeout is reset${limit}`,
         advice:
@@ -59,6 +62,8 @@ export function grace(configuration: Configuration): readonly Finding[] {
     isOneOf(withoutPowerState, device) || values(device.meta, 'provides') === 'unfencing';
   if (devices.length > 0 && devices.every(isBlind))
     found.push({
+      code: 'grace.noPowerState',
+      fields: [graceMs],
       level: 'warning',
       text: `no fence device can report whether a node is powered off, so fencing-grace delays every failover by ${formatDuration(graceMs)}`,
       advice: `add a power fence device (IPMI, hypervisor or cloud API), or: ${disable}`,
@@ -80,6 +85,7 @@ export function missingGrace(configuration: Configuration, platform: Platform | 
   if (configuration.nodes.length < 2) return [];
   return [
     {
+      code: 'grace.missing',
       level: 'warning',
       text: `this node is a virtual machine (${platform.name}) and fencing-grace is not set: a snapshot or live migration can get it fenced`,
       advice: `systole configure property fencing-grace=${platform.graceMs / 1000}s (any explicit value ends this warning)`,

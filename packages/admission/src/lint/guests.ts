@@ -9,7 +9,7 @@ import {
   resourcesPreferring,
 } from '@systole/cib';
 import type { Finding } from './finding.ts';
-import { warning } from './violation.ts';
+import { error, warning } from './violation.ts';
 
 export function guestFindings(
   configuration: Configuration,
@@ -20,20 +20,36 @@ export function guestFindings(
   const primitives = allPrimitives(resources);
   const guests = connectedNodes(configuration).filter(({ kind }) => kind === 'guest');
   const machine = primitives.find(({ id }) => id === resource);
-  const error = (text: string, advice: string): Finding => ({ level: 'error', id: resource, text, advice });
   const findings: Finding[] = [];
   if (nodes.some((node) => node.name === name && (node.type ?? 'member') === 'member'))
-    findings.push(error(`${name} is a cluster member and cannot also be a guest node`, otherName(resource)));
+    findings.push(
+      error(
+        ['guest.isMember', resource, name],
+        `${name} is a cluster member and cannot also be a guest node`,
+        otherName(resource),
+      ),
+    );
   if (primitives.some(({ id }) => id === name))
-    findings.push(error(`${name} is a resource and cannot also be a guest node`, otherName(resource)));
+    findings.push(
+      error(
+        ['guest.isResource', resource, name],
+        `${name} is a resource and cannot also be a guest node`,
+        otherName(resource),
+      ),
+    );
   const twin = guests.find((other) => other.name === name && other.resource > resource);
   if (twin !== undefined)
     findings.push(
-      error(`${resource} and ${twin.resource} both define a guest node named ${name}`, otherName(twin.resource)),
+      error(
+        ['guest.sameName', resource, twin.resource],
+        `${resource} and ${twin.resource} both define a guest node named ${name}`,
+        otherName(twin.resource),
+      ),
     );
   if (resources.some((one) => one.kind === 'clone' && allPrimitives([one]).some(({ id }) => id === resource)))
     findings.push(
       error(
+        ['guest.cloned', resource],
         `${resource} is in a clone, so its instances cannot act as the guest node ${name}`,
         'define a separate resource for each virtual machine',
       ),
@@ -41,7 +57,7 @@ export function guestFindings(
   if (machine !== undefined && guestAddress(name, machine).port === foreignPort)
     findings.push(
       warning(
-        resource,
+        ['guest.foreignPort', resource],
         `${name}: port ${foreignPort} belongs to pacemaker-remoted, which is not compatible with Systole`,
         `run systole-remote in ${resource} and remove the port: systole resource meta ${resource} delete remote-port`,
       ),
@@ -57,7 +73,11 @@ export function guestFindings(
         : undefined;
     if (what !== undefined)
       findings.push(
-        error(`${id} prefers ${name}, but a guest node cannot run ${what}`, 'prefer a cluster member instead'),
+        error(
+          ['guest.cannotRun', resource, id],
+          `${id} prefers ${name}, but a guest node cannot run ${what}`,
+          'prefer a cluster member instead',
+        ),
       );
   }
   return findings;

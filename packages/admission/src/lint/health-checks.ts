@@ -12,6 +12,8 @@ export function unusedChecks(configuration: Configuration, checks: ReadonlyMap<s
   return [{ id: 'rsc_defaults', meta: configuration.resourceDefaults }, ...owners]
     .filter(({ meta }) => !used.has(values(meta, 'health-check')?.trim() ?? ''))
     .map(({ id }) => ({
+      code: 'check.unused',
+      fields: [id],
       level: 'warning',
       text: `the health-check of ${id} applies to no resource`,
       advice: 'set it on a primitive, or on a group whose last member has no check of its own',

@@ -20,7 +20,7 @@ function invalidId({ kind, id }: Item): readonly Violation[] {
   // The IDs of these kinds are user, group and node names, which have their own rules.
   if (kind === 'node' || kind === 'aclTarget' || kind === 'aclGroup' || idPattern.test(id)) return [];
   const advice = 'use only letters, digits, ".", "_" and "-", and start with a letter';
-  return [invalid(id, `"${shown(id)}" is not a valid id`, advice)];
+  return [invalid(['id.invalid', id], `"${shown(id)}" is not a valid id`, advice)];
 }
 
 const nodeName = new RegExp(nodeNamePattern);
@@ -37,7 +37,9 @@ function invalidNodeNames(item: Item): readonly Violation[] {
     name.length <= nodeNameLengthMax && (nodeName.test(name) || idPattern.test(name));
   return names
     .filter((name) => !isValid(name))
-    .map((name) => invalid(item.id, `"${shown(name)}" is not a valid node name`, advice));
+    .map((name) =>
+      invalid(['node.invalidName', item.id, shown(name)], `"${shown(name)}" is not a valid node name`, advice),
+    );
 }
 
 function invalidAgent(id: string, agent: AgentName | undefined): readonly Violation[] {
@@ -48,7 +50,13 @@ function invalidAgent(id: string, agent: AgentName | undefined): readonly Violat
     suggestion === undefined
       ? `use ocf:PROVIDER:TYPE, or CLASS:TYPE with one of the classes ${agentClasses.join(', ')}`
       : `did you mean ${formatAgentName(suggestion)}?`;
-  return [invalid(id, `${id}: invalid agent ${printable(checked.error)}`, advice)];
+  return [
+    invalid(
+      ['agent.invalid', id, shown(formatAgentName(agent))],
+      `${id}: invalid agent ${printable(checked.error)}`,
+      advice,
+    ),
+  ];
 }
 
 const usualProviders = ['heartbeat', 'pacemaker', 'systole', 'linbit', 'suse'];
@@ -90,14 +98,38 @@ function invalidText(item: Item): readonly Violation[] {
     const bytes = Buffer.byteLength(value);
     total += bytes + name.length;
     if (controlCharacter.test(name) || name.includes('='))
-      found.push(invalid(id, `${id}: "${shown(name)}" is not a valid name`, 'remove "=" and control characters'));
+      found.push(
+        invalid(
+          ['attribute.invalidName', id, shown(name)],
+          `${id}: "${shown(name)}" is not a valid name`,
+          'remove "=" and control characters',
+        ),
+      );
     else if (controlCharacter.test(value))
-      found.push(invalid(id, `${id}: the value of ${shown(name)} contains a control character`, 'remove it'));
+      found.push(
+        invalid(
+          ['attribute.controlCharacter', id, shown(name)],
+          `${id}: the value of ${shown(name)} contains a control character`,
+          'remove it',
+        ),
+      );
     else if (bytes > valueBytesMax)
-      found.push(invalid(id, `${id}: the value of ${shown(name)} is too large to pass to an agent`, useFile));
+      found.push(
+        invalid(
+          ['attribute.tooLarge', id, shown(name)],
+          `${id}: the value of ${shown(name)} is too large to pass to an agent`,
+          useFile,
+        ),
+      );
   }
   if (total > parameterBytesMax && (item.kind === 'primitive' || item.kind === 'template'))
-    found.push(invalid(id, `${id}: its parameters exceed 1 MiB, which is too large to pass to an agent`, useFile));
+    found.push(
+      invalid(
+        ['parameters.tooLarge', id],
+        `${id}: its parameters exceed 1 MiB, which is too large to pass to an agent`,
+        useFile,
+      ),
+    );
   return found;
 }
 
@@ -107,5 +139,5 @@ export const useFile = 'store the content in a file on every node and configure 
 export function valueLengthViolations(owner: string, { name = '', value = '' }: Pair): readonly Violation[] {
   if (value.length <= valueLengthMax) return [];
   const text = `${owner}: the value of ${shown(name)} has ${value.length} characters, and the limit is ${valueLengthMax}`;
-  return [{ level: 'error', text, advice: useFile }];
+  return [{ code: 'attribute.tooLong', level: 'error', text, advice: useFile }];
 }

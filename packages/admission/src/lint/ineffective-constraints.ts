@@ -15,13 +15,19 @@ export function ineffective(configuration: Configuration): readonly Finding[] {
     return [
       ...misused.map(([resource, what]) =>
         warning(
-          id,
+          ['constraint.noRole', id, resource, what],
           `${id} refers to ${resource}:${what}, but ${resource} is not promotable, so that has no effect`,
           `${constraint.kind === 'order' ? `write ${resource}:start or ${resource}:stop` : 'remove the role'}, or name a clone with promotable=true`,
         ),
       ),
       ...(tested.includes('uname') && !defined.has('uname')
-        ? [warning(id, `${id} tests the attribute uname, which no node has`, 'write #uname for the name of the node')]
+        ? [
+            warning(
+              ['rule.uname', id],
+              `${id} tests the attribute uname, which no node has`,
+              'write #uname for the name of the node',
+            ),
+          ]
         : []),
     ];
   });

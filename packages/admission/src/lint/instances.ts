@@ -43,12 +43,18 @@ function checkLimit(id: string, name: string, value: string, limit: number): rea
   return count > limit
     ? [
         invalid(
-          id,
+          ['instances.tooMany', id, name, excerpt(value), limit],
           `${subject} exceeds the limit of ${limit}`,
           `set ${name} to the number of instances that should run`,
         ),
       ]
-    : [warning(id, `${subject} is above 80 % of the limit of ${limit}`, 'every instance slows down the policy engine')];
+    : [
+        warning(
+          ['instances.nearLimit', id, name, excerpt(value), limit],
+          `${subject} is above 80 % of the limit of ${limit}`,
+          'every instance slows down the policy engine',
+        ),
+      ];
 }
 
 const counts = ['replicas', 'replicas-per-host', 'promoted-max', 'masters'];
@@ -65,15 +71,21 @@ function bundleViolations({ id, container, network = {}, ports, storage }: Bundl
         const near = nearest(name, known);
         const text = `${id}: ${excerpt(name)} is not an attribute of a bundle and has no effect`;
         return near === undefined
-          ? warning(id, text, `use one of ${known.join(', ')}`)
-          : invalid(id, text, `did you mean ${near}?`);
+          ? warning(['bundle.unknownAttribute', id, excerpt(name)], text, `use one of ${known.join(', ')}`)
+          : invalid(['bundle.unknownAttribute', id, excerpt(name)], text, `did you mean ${near}?`);
       });
   return [
     ...counts.flatMap((name) => {
       const value = container[name];
       if (value === undefined) return [];
       if (!/^\s*\+?\d+\s*$/.test(value))
-        return [invalid(id, `${id}: ${name}=${excerpt(value)} is not a whole number`, `write for example ${name}=2`)];
+        return [
+          invalid(
+            ['bundle.invalidCount', id, name, excerpt(value)],
+            `${id}: ${name}=${excerpt(value)} is not a whole number`,
+            `write for example ${name}=2`,
+          ),
+        ];
       return name === 'replicas-per-host' ? [] : checkLimit(id, name, value, bundleReplicasMax);
     }),
     ...unknown(container, containerAttributes),

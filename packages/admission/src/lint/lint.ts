@@ -15,7 +15,7 @@ import {
   temporaryConstraint,
   unconditionalValues,
 } from '@systole/cib';
-import { problemsOf } from '@systole/language/draft/checks';
+import { itemProblems } from '@systole/language/draft/checks';
 import { type Item, fromConfiguration, isOptions } from '@systole/language/model/items';
 import { connections } from './connections.ts';
 import { constraints } from './constraints.ts';
@@ -37,7 +37,7 @@ import { type QuorumFacts, split } from './split.ts';
 import { sharedLocks } from './storage.ts';
 import { tickets } from './tickets.ts';
 import { unfencedWait } from './unfenced-wait.ts';
-import { warning } from './violation.ts';
+import { error, warning } from './violation.ts';
 import { volumeHazards } from './volumes.ts';
 
 /** Facts about the cluster that are not in the configuration. */
@@ -66,11 +66,9 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
   const pairAdvice = isPlainPair(configuration, facts.hasDevice) ? pairFencingAdvice(configuration) : undefined;
   const primitives = allPrimitives(configuration.resources);
   return [
-    ...problemsOf(items).map((problem): Finding => ({
-      level: 'error',
-      text: problem.message,
-      advice: 'correct the name, or define the missing element',
-    })),
+    ...itemProblems(items).map(({ item, name, message }) =>
+      error(['reference.invalid', item.id, name], message, 'correct the name, or define the missing element'),
+    ),
     ...(clusterRecoveryClass(configuration) === 'stateless' ||
     (clusterRecoveryClass(configuration) !== 'exclusive' && !clusterOption(configuration, 'fencing-enabled'))
       ? []
@@ -109,6 +107,8 @@ function permissions({ acls }: Configuration): readonly Finding[] {
       const effect = kind === 'deny' ? 'users with this role are denied all access' : 'the permission grants nothing';
       return [
         {
+          code: 'acl.invalidXpath',
+          fields: [kind, xpath ?? ''],
           level: kind === 'deny' ? 'error' : 'warning',
           id,
           text: `role ${id}: ${parsed.error}, so ${effect}`,
@@ -132,10 +132,11 @@ function leftovers(configuration: Configuration, items: readonly Item[]): readon
     const text = names.isOfService(resource)
       ? `an earlier move of ${names.serviceOf(resource)} is still in effect`
       : `${id} is left over from resource move or ban`;
-    found.push(warning(id, text, commandFor(names, 'clear', resource)));
+    found.push(warning(['move.leftover', id], text, commandFor(names, 'clear', resource)));
   }
   if (clusterOption(configuration, 'maintenance-mode'))
     found.push({
+      code: 'cluster.maintenance',
       level: 'warning',
       text: 'the cluster is in maintenance mode, so no resource is recovered',
       advice: 'systole maintenance off',
@@ -145,11 +146,19 @@ function leftovers(configuration: Configuration, items: readonly Item[]): readon
     const meta = unconditionalValues(item.value.meta);
     if (metaAttribute(meta, 'target-role') === 'Stopped')
       found.push(
-        warning(item.id, `${names.of(item.id)} is disabled (target-role=Stopped)`, commandFor(names, 'start', item.id)),
+        warning(
+          ['resource.disabled', item.id],
+          `${names.of(item.id)} is disabled (target-role=Stopped)`,
+          commandFor(names, 'start', item.id),
+        ),
       );
     if (!metaAttribute(meta, 'is-managed'))
       found.push(
-        warning(item.id, `${item.id} is unmanaged, so it is not recovered`, `systole resource manage ${item.id}`),
+        warning(
+          ['resource.unmanaged', item.id],
+          `${item.id} is unmanaged, so it is not recovered`,
+          `systole resource manage ${item.id}`,
+        ),
       );
   }
   return found;

@@ -19,9 +19,9 @@ import { excerpt, invalid, suspicious, type Violation, warning } from './violati
 export function nameViolations(configuration: Configuration): readonly Violation[] {
   const items = fromConfiguration(configuration);
   return [
-    ...optionProblems(configuration).map(({ level, isTruncated, id, owner, text, advice }) => ({
+    ...optionProblems(configuration).map(({ level, kind, isTruncated, id, owner, setting, text, advice }) => ({
       ...(level === 'error' || isTruncated ? invalid : warning)(
-        id ?? owner,
+        [`option.${kind}`, id ?? owner, owner, excerpt(setting)],
         text.replace(/\S{100,}/g, excerpt),
         advice,
       ),
@@ -40,7 +40,11 @@ const removedOptions = ({ pairs }: AttributeSet): readonly Violation[] =>
     const instead = findOption(clusterOptions, name) === undefined ? insteadOfOption(name) : undefined;
     return instead === undefined
       ? []
-      : warning('property', `property: ${name}=${value} no longer has any effect`, instead);
+      : warning(
+          ['option.removed', 'property', name, value],
+          `property: ${name}=${value} no longer has any effect`,
+          instead,
+        );
   });
 
 /** Finds names that have two values in one set, or in two sets that have neither a rule nor a score. */
@@ -57,12 +61,16 @@ function duplicates(items: readonly Item[]): readonly Violation[] {
         const isUnconditional = set.rule === undefined && set.score === undefined;
         if (inSet.has(name))
           found.push(
-            warning(item.id, `${item.id}: ${name} is set twice; the first value is used`, 'remove the duplicate'),
+            warning(
+              ['attribute.twice', item.id, name],
+              `${item.id}: ${name} is set twice; the first value is used`,
+              'remove the duplicate',
+            ),
           );
         else if (isUnconditional && seen.has(key) && seen.get(key) !== value)
           found.push(
             warning(
-              item.id,
+              ['attribute.twoValues', item.id, name],
               `${id}: ${name} has different values in two sets, and only one applies`,
               'remove one of them',
             ),
@@ -101,8 +109,16 @@ function duplicateOperations(id: string, operations: readonly Operation[]): read
   return [...groups.values()].flatMap(([first, second]) => {
     if (first === undefined || second === undefined) return [];
     return first.name === 'monitor'
-      ? warning(id, `${id} has two monitors with interval ${first.interval ?? '0'}`, 'give them different intervals')
-      : warning(id, `${id} has two ${first.name} operations, and only one applies`, 'remove one of them');
+      ? warning(
+          ['operation.twice', id, first.name, first.interval ?? '0'],
+          `${id} has two monitors with interval ${first.interval ?? '0'}`,
+          'give them different intervals',
+        )
+      : warning(
+          ['operation.twice', id, first.name],
+          `${id} has two ${first.name} operations, and only one applies`,
+          'remove one of them',
+        );
   });
 }
 
@@ -113,7 +129,7 @@ const longInterval = (id: string, { name, interval }: Operation): readonly Viola
   (msOf(interval) ?? 0) > intervalMsMax
     ? [
         invalid(
-          id,
+          ['operation.longInterval', id, name, excerpt(interval ?? '')],
           `${id} op ${name}: interval=${excerpt(interval ?? '')} exceeds the limit of 49 days`,
           'check the number and its unit',
         ),
@@ -140,7 +156,13 @@ function unknownOperation(id: string, { name }: Operation): readonly Violation[]
   if (operationNames.includes(name)) return [];
   const near = operationNames.find((each) => each.startsWith(name)) ?? nearest(name, operationNames);
   const advice = near === undefined ? 'remove it' : `did you mean ${near}?`;
-  return [warning(id, `${id}: the cluster never runs an operation named ${excerpt(name)}`, advice)];
+  return [
+    warning(
+      ['operation.unknown', id, excerpt(name)],
+      `${id}: the cluster never runs an operation named ${excerpt(name)}`,
+      advice,
+    ),
+  ];
 }
 
 const attributeNames = [...Object.keys(operationAttributes), 'description'];
@@ -157,7 +179,7 @@ function misspeltAttributes(id: string, operation: Operation): readonly Violatio
       const near = intendedAttribute(name);
       if (near === undefined || near === name) return [];
       return suspicious(
-        id,
+        ['operation.unknownAttribute', id, operation.name, name],
         `${id} op ${operation.name}: ${name} is not an operation attribute`,
         `did you mean ${near}?`,
       );
@@ -184,14 +206,26 @@ function shortTimeout(id: string, { name, meta, timeout = values(meta, 'timeout'
   if (!isTooShort(timeout)) return [];
   const subject = `${id} op ${name}: timeout=${timeout ?? ''}`;
   return name === 'stop'
-    ? [suspicious(id, `${subject} ${stopFails}`, checkUnit)]
-    : [warning(id, `${subject} is so short that the operation is likely to time out`, checkUnit)];
+    ? [suspicious(['operation.shortTimeout', id, name, timeout ?? ''], `${subject} ${stopFails}`, checkUnit)]
+    : [
+        warning(
+          ['operation.shortTimeout', id, name, timeout ?? ''],
+          `${subject} is so short that the operation is likely to time out`,
+          checkUnit,
+        ),
+      ];
 }
 
 const defaultTimeout = ({ pairs }: AttributeSet): readonly Violation[] =>
   pairs
     .filter(({ name, value }) => name === 'timeout' && isTooShort(value))
-    .map(({ value = '' }) => suspicious('op_defaults', `op_defaults: timeout=${value} ${stopFails}`, checkUnit));
+    .map(({ value = '' }) =>
+      suspicious(
+        ['operation.shortTimeout', 'op_defaults', value],
+        `op_defaults: timeout=${value} ${stopFails}`,
+        checkUnit,
+      ),
+    );
 
 /** What goes wrong if a cluster option is given in milliseconds by mistake. */
 const ifTooShort: Readonly<Record<string, string>> = {
@@ -203,5 +237,9 @@ const shortClusterTimes = ({ pairs }: AttributeSet): readonly Violation[] =>
   pairs.flatMap(({ name = '', value }) => {
     const effect = ifTooShort[findOption(clusterOptions, name)?.name ?? ''];
     if (effect === undefined || !isTooShort(value)) return [];
-    return suspicious('property', `property: ${name}=${value ?? ''} is so short that ${effect}`, checkUnit);
+    return suspicious(
+      ['option.tooShort', 'property', name, value ?? ''],
+      `property: ${name}=${value ?? ''} is so short that ${effect}`,
+      checkUnit,
+    );
   });

@@ -92,7 +92,9 @@ export function rejectedParameters(changes: readonly ParameterChange[], validate
       const reason = withoutCredentials(verdict.reason, secretParameters(validation.parameters));
       const text = `${id}: ${agent} rejects this configuration: ${reason}`;
       const parameter = blamed(verdict.reason, validation, earlier[0]);
-      return [{ ...violation(id, text, `correct it; see systole ra info ${agent}`), parameter }];
+      return [
+        { ...violation(['parameters.rejected', id], text, `correct it; see systole ra info ${agent}`), parameter },
+      ];
     }
     return [];
   });
@@ -100,7 +102,7 @@ export function rejectedParameters(changes: readonly ParameterChange[], validate
   if (first === undefined) return violations;
   const others = unchecked.length === 1 ? '' : ` and ${unchecked.length - 1} more`;
   const text = `the parameters of ${first}${others} were not validated, because the agent failed or timed out`;
-  return [...violations, warning(first, text, 'watch the result with systole status')];
+  return [...violations, warning(['parameters.unvalidated', first], text, 'watch the result with systole status')];
 }
 
 /** The field of the console's form in which to show the reason: a changed parameter, preferably one that it mentions. */

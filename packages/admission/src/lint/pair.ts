@@ -31,5 +31,5 @@ export function watchdogInPair(configuration: Configuration, hasDevice: boolean 
   if (!isReliedOn || !isPlainPair(configuration, hasDevice)) return [];
   if (!needsFencing(configuration)) return [];
   const text = 'with two votes, a watchdog cannot fence a node, so only stateless services fail over';
-  return [{ level: 'warning', text, advice: pairFencingAdvice(configuration) }];
+  return [{ code: 'fencing.watchdogInPair', level: 'warning', text, advice: pairFencingAdvice(configuration) }];
 }

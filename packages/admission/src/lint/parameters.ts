@@ -108,11 +108,17 @@ function unavailable({ id, agent, isInBundle }: Resolved, metadata: AgentMetadat
   const name = formatAgentName(agent);
   if (metadata?.type === 'absent' && !isInBundle) {
     const text = `${id}: the agent "${name}" is not installed on this machine${didYouMean(name, metadata.installed())}`;
-    return [warning(id, text, 'check the name (systole ra list), and install the agent on every node that may run it')];
+    return [
+      warning(
+        ['agent.absent', id],
+        text,
+        'check the name (systole ra list), and install the agent on every node that may run it',
+      ),
+    ];
   }
   if (metadata?.type !== 'failed' || !hasMetadata(agent)) return [];
   const text = `${id}: the parameters were not checked, because ${name} provided no metadata (${metadata.reason})`;
-  return [warning(id, text, 'check them with systole verify')];
+  return [warning(['agent.noMetadata', id], text, 'check them with systole verify')];
 }
 
 /** Init scripts and systemd units take no parameters. */
@@ -178,7 +184,7 @@ function twins(described: readonly Described[]): readonly Violation[] {
       const text = `${owner} and ${id} both have ${excerpt(values)}, which must be unique for ${agent}; the service would run twice`;
       return [
         warning(
-          id,
+          ['parameter.notUnique', id, owner, ...parameters.map(({ name }) => name)],
           text,
           `systole resource param ${id} set ${parameters[0]?.name ?? ''} VALUE, or delete one of the resources`,
         ),
@@ -231,7 +237,7 @@ function ocfViolations({ id, agent, description: { parameters }, given, operatio
   return [
     ...missing.map(({ name }) => ({
       ...suspicious(
-        id,
+        ['parameter.missing', id, agent, name],
         `${id}: ${agent} requires the parameter ${name}`,
         `set ${name}; for its description, run systole ra info ${agent}`,
       ),
@@ -243,7 +249,12 @@ function ocfViolations({ id, agent, description: { parameters }, given, operatio
       const expected = expectedInstead(value, parameter);
       if (expected === undefined) return [];
       const text = `${id}: ${name} is "${excerpt(value)}", but ${agent} expects ${expected}`;
-      return [{ ...warning(id, text, `systole ra info ${agent}`), parameter: name }];
+      return [
+        {
+          ...warning(['parameter.invalid', id, agent, name, excerpt(value)], text, `systole ra info ${agent}`),
+          parameter: name,
+        },
+      ];
     }),
     ...[...new Set([...given.keys(), ...ofOperations])]
       .filter((name) => !known.includes(name) && !common.has(name))
@@ -253,7 +264,7 @@ function ocfViolations({ id, agent, description: { parameters }, given, operatio
 
 const unknownParameter = (id: string, agent: string, name: string, known: readonly string[]): Violation =>
   warning(
-    id,
+    ['parameter.unknown', id, agent, excerpt(name)],
     `${id}: ${agent} has no parameter ${excerpt(name)}${didYouMean(name, known)}`,
     `systole ra info ${agent}`,
   );

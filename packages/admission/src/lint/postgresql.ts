@@ -46,7 +46,7 @@ export function manualRejoins({ resources }: Configuration): readonly Finding[] 
     // Automatic rejoin requires PostgreSQL 14.
     if (/\/(?:9\.\d|1[0-3])\/bin\//.test(values(parameters, 'pgctl') ?? '')) return [];
     return warning(
-      id,
+      ['postgresql.manualRejoin', id],
       `${id} has the parameter rep_mode, so a failed primary does not rejoin until an operator copies its data again`,
       `when all nodes are upgraded, run on the primary: ${delayAdvice}systole postgresql setup (this restarts the database)`,
     );

@@ -29,6 +29,8 @@ export function probes(configuration: Configuration): readonly Finding[] {
   if (nodes * services <= probesMax) return [];
   return [
     {
+      code: 'probes.tooMany',
+      fields: [services, nodes],
       level: 'warning',
       text: `${services} resources are probed on each of ${nodes} remote and guest nodes, which adds ${nodes * services} results to the status`,
       advice: 'restrict where each resource is probed: location ID RESOURCE resource-discovery=exclusive 100: NODE',

@@ -34,7 +34,7 @@ function slowFailovers(configuration: Configuration, resources: readonly Resourc
     const ids = held.map(({ id }) => id);
     const [first = ''] = ids;
     return warning(
-      first,
+      ['failover.slow', first, waitsFor, ...ids],
       `the failover of ${listed(ids)} waits for ${waitsFor}, because ${reason}`,
       remedyFor(rootObstacle(configuration, first)?.obstacle),
     );
@@ -49,7 +49,7 @@ function orderedStarts(configuration: Configuration, { id }: Resource): readonly
     if (isOneWay && constraintPurpose(constraint) === 'needs') return [];
     const stops = isOneWay ? '' : `, and stops on every node whenever ${other} stops or moves`;
     return warning(
-      order,
+      ['failover.ordered', order, id, other],
       `because of the order ${order}, the stateless resource ${id} cannot start while ${other} is down${stops}`,
       `if ${id} can reconnect to ${other}, make the order Optional: ${sh`systole configure edit ${order}`}`,
     );
@@ -61,7 +61,7 @@ const ineffectiveFastFailovers = (configuration: Configuration): readonly Findin
     obstacle === undefined
       ? []
       : warning(
-          name,
+          ['failover.notFast', name, obstacle],
           `${name} does not fail over fast, because ${obstacle}`,
           'see docs/how-to/fast-failover.md#requirements',
         ),

@@ -24,7 +24,9 @@ export function patternViolations({ constraints, fencingLevels }: Configuration)
     const compiled = compilePosixRegex(pattern, { hasDigitEscapes });
     if (compiled.ok) return [];
     const text = `${id}: "${excerpt(pattern)}" is not a valid regular expression: ${compiled.error}`;
-    return [invalid(id, text, 'use POSIX extended syntax, for example ^web-.*$')];
+    return [
+      invalid(['pattern.invalid', id, excerpt(pattern)], text, 'use POSIX extended syntax, for example ^web-.*$'),
+    ];
   };
   return [
     ...constraints.flatMap((one) =>
@@ -42,10 +44,19 @@ export const incompleteConstraints = ({ constraints }: Configuration): readonly 
   constraints.flatMap((constraint) => {
     const { id, kind } = constraint;
     const missing = missingIn(constraint);
-    if (missing !== undefined) return invalid(id, `${kind} constraint ${id} has no ${missing}`, `add ${missing}`);
+    if (missing !== undefined)
+      return invalid(
+        ['constraint.incomplete', id, missing],
+        `${kind} constraint ${id} has no ${missing}`,
+        `add ${missing}`,
+      );
     const hasNoScore = kind === 'colocation' && constraint.sets === undefined && constraint.score === undefined;
     return hasNoScore
-      ? warning(id, `colocation constraint ${id} has no score, so it has no effect`, 'add a score')
+      ? warning(
+          ['colocation.noScore', id],
+          `colocation constraint ${id} has no score, so it has no effect`,
+          'add a score',
+        )
       : [];
   });
 
@@ -80,8 +91,8 @@ function missingIn(constraint: Constraint): string | undefined {
 export function unknownMembers(configuration: Configuration): readonly Violation[] {
   const { fencingLevels, tags } = configuration;
   if (fencingLevels.length === 0 && tags.every(({ members }) => members.length === 0)) return [];
-  return danglingMembers(fromConfiguration(configuration)).map(({ id, message }) =>
-    warning(id, message, 'correct the name, or define the missing element'),
+  return danglingMembers(fromConfiguration(configuration)).map(({ item: { id }, name, message }) =>
+    warning(['reference.invalid', id, name], message, 'correct the name, or define the missing element'),
   );
 }
 
@@ -113,7 +124,13 @@ export function danglingReferences(configuration: Configuration): readonly Viola
     forEachReference(item, (name, kind) => {
       if (resolve(name, kind) !== undefined) return;
       const text = `${item.id} refers to "${excerpt(name)}" (id-ref), which does not exist`;
-      found.push(invalid(item.id, text, `correct the id-ref, or remove it from ${item.id} first`));
+      found.push(
+        invalid(
+          ['reference.danglingIdRef', item.id, excerpt(name)],
+          text,
+          `correct the id-ref, or remove it from ${item.id} first`,
+        ),
+      );
     });
   }
   return found;
@@ -155,7 +172,7 @@ export function unknownNodes(configuration: Configuration): readonly Violation[]
     .filter(({ node }) => !known.has(node.toLowerCase()))
     .map(({ id, node }) =>
       warning(
-        id,
+        ['node.unknown', id, excerpt(node)],
         `${id} refers to the node "${excerpt(node)}", which does not exist`,
         'correct the name, or ignore this if the node has not joined yet',
       ),
@@ -181,7 +198,7 @@ export function unknownUtilization(configuration: Configuration): readonly Viola
           const advice =
             near === undefined ? `systole node utilization NODE set ${name} AMOUNT` : `did you mean ${near}?`;
           return warning(
-            id,
+            ['utilization.unknown', id, name],
             `${id} needs the utilization attribute ${name}, which no node has, so it cannot run`,
             advice,
           );

@@ -14,6 +14,7 @@ export function fencing(
   if (!clusterOptionsOf(items).get('fencing-enabled')) {
     return [
       {
+        code: 'fencing.disabled',
         level: 'error',
         text: 'fencing is disabled: a node that is lost, or whose daemon was killed, may still be running its resources, so they are either not recovered or run twice (split brain)',
         advice:
@@ -26,7 +27,7 @@ export function fencing(
   const glued = devices.filter(({ agent }) => /^(?:external\/sbd$|ibmhmc$|meatware$)/.test(agent?.type ?? ''));
   const old = glued.map(({ id, agent }) =>
     error(
-      id,
+      ['device.clusterGlue', id],
       `${id}: ${agent?.type ?? ''} is a cluster-glue plugin that is not supported; the device cannot work`,
       `use a fence agent, such as fence_disk, fence_aws or fence_ipmilan: systole ra list stonith`,
     ),
@@ -34,6 +35,7 @@ export function fencing(
   if (devices.length > 0 || hasWatchdogs(items)) return old;
   return [
     {
+      code: 'fencing.noDevice',
       level: 'error',
       text: 'fencing is enabled but no fence device is configured, so only stateless resources will be started',
       advice:
@@ -50,6 +52,7 @@ export function quorum(items: readonly Item[]): readonly Finding[] {
   if (clusterOptionsOf(items).get('no-quorum-policy') !== 'ignore') return [];
   return [
     {
+      code: 'quorum.ignored',
       level: 'error',
       text: 'no-quorum-policy=ignore: after a network partition, both sides keep running resources (split brain)',
       advice: 'remove the property; for a two-node cluster, use two_node with fencing, or an arbiter',
@@ -68,6 +71,7 @@ export function migrations(items: readonly Item[], primitives: readonly Primitiv
   if (migrating.length < migratingMin || clusterOptionsOf(items).get('migration-limit') >= 0) return [];
   return [
     {
+      code: 'migration.unlimited',
       level: 'warning',
       text: `migration-limit is not set: ${migrating.length} resources may migrate from a node concurrently and saturate its network`,
       advice: 'property migration-limit=2',
@@ -78,7 +82,7 @@ export function migrations(items: readonly Item[], primitives: readonly Primitiv
 export function ignoredStopFailures({ id, operations }: Primitive): readonly Finding[] {
   if (operations.list.find(({ name }) => name === 'stop')?.onFail !== 'ignore') return [];
   const text = `${id} ignores stop failures, so it may end up running on two nodes`;
-  return [error(id, text, 'remove on-fail=ignore from its stop operation')];
+  return [error(['operation.ignoredStop', id], text, 'remove on-fail=ignore from its stop operation')];
 }
 
 export function promotable(resources: readonly Resource[]): readonly Finding[] {
@@ -95,7 +99,7 @@ export function promotable(resources: readonly Resource[]): readonly Finding[] {
         if (other !== undefined && other !== role) {
           return [
             error(
-              primitive.id,
+              ['operation.sameInterval', primitive.id, interval],
               `${primitive.id}: monitors of different roles need different intervals; both have ${interval}`,
               'increase one of the intervals by a second',
             ),

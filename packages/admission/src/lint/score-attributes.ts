@@ -15,7 +15,11 @@ export function scoreAttributes(item: Item): readonly Violation[] {
     if (score !== name && parseScore(score) !== undefined) {
       const text = `${item.id}: "${name}" begins with a typographic dash, so it is read as a node attribute instead of a score`;
       found.push(
-        warning(item.id, text, `change it to ${score}, with an ASCII minus sign: systole configure edit ${item.id}`),
+        warning(
+          ['rule.typographicDash', item.id, name],
+          text,
+          `change it to ${score}, with an ASCII minus sign: systole configure edit ${item.id}`,
+        ),
       );
     }
     return rule;

@@ -25,6 +25,7 @@ export function serviceHazards(configuration: Configuration): readonly Finding[]
     ...(hasServiceMark(configuration.resourceDefaults)
       ? [
           {
+            code: 'service.markInDefaults',
             level: 'warning',
             text: `rsc_defaults: ${serviceMetaName} and ${serviceRoleMetaName} have no effect, because they are not inherited`,
             advice: 'remove them',
@@ -52,7 +53,7 @@ function wrongMark(resource: Resource, top: Resource, service: ServiceParts | un
   const isDetached = service?.name === top.id && mark.role !== 'main' && mark.service !== undefined;
   return [
     warning(
-      id,
+      ['service.wrongMark', id, written],
       `${id} is marked with ${written}, but ${actual}`,
       `${isDetached ? `if it belongs to ${mark.service}, restore the colocation of the two; otherwise ` : ''}correct or remove both meta attributes: ${edit}`,
     ),
@@ -66,7 +67,7 @@ function ineffectiveNeeds({ name, needs }: ServiceParts): readonly Finding[] {
     .filter(({ isAfterVolume }) => isAfterVolume)
     .map(({ service, order }) =>
       warning(
-        order,
+        ['service.ineffectiveNeed', order, service],
         `${name} can start while ${service} is down, because the order ${order} waits only for its volume`,
         `${sh`systole service set ${name}`} ${options}`,
       ),

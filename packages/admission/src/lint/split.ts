@@ -59,11 +59,14 @@ export function split(configuration: Configuration, items: readonly Item[], fact
   const setPriority = candidate === undefined ? '' : `systole resource meta ${candidate} set priority 10`;
   const byPriority = `systole configure property priority-fencing-delay=${Math.max(advisedMs, 2 * longestMs) / 1000}s`;
   const arbiter = 'or add an arbiter, so that only one node can fence';
-  const warn = (text: string, advice: string): readonly Finding[] => [{ level: 'warning', text, advice }];
+  const warn = (code: string, text: string, advice: string): readonly Finding[] => [
+    { level: 'warning', code, fields: [priorityMs, apartMs], text, advice },
+  ];
   const both = 'in a split brain';
 
   if (priorityMs > 0 && !hasPriorities) {
     return warn(
+      'split.noPriority',
       `priority-fencing-delay has no effect, because no resource has a priority: ${both}, both nodes may be fenced`,
       candidate === undefined ? `${byDevice}; ${arbiter}` : `${setPriority}; ${arbiter}`,
     );
@@ -72,12 +75,14 @@ export function split(configuration: Configuration, items: readonly Item[], fact
     const neededMs = Math.max(deviceMs, 2 * longestMs);
     if (priorityMs >= neededMs && top === next && apartMs < deviceMs) {
       return warn(
+        'split.samePriority',
         `priority-fencing-delay has no effect while both nodes run a resource with priority ${top}: ${both}, both nodes may be fenced`,
         delayFor(first, second, deviceMs),
       );
     }
     if (priorityMs >= neededMs) return [];
     return warn(
+      'split.shortPriorityDelay',
       `priority-fencing-delay is ${priorityMs / 1000} s, but must exceed both the time that a fence device takes and twice the device's own delay: ${both}, both nodes may be fenced`,
       byPriority,
     );
@@ -88,17 +93,27 @@ export function split(configuration: Configuration, items: readonly Item[], fact
     : candidate === undefined
       ? `${byDevice}; ${arbiter}`
       : `${setPriority}; ${byPriority}. To favour a node instead: ${byDevice}; ${arbiter}`;
-  if (isRandom) return warn(`${both}, the node that is fenced is chosen at random, and occasionally both are`, advice);
+  if (isRandom)
+    return warn(
+      'split.random',
+      `${both}, the node that is fenced is chosen at random, and occasionally both are`,
+      advice,
+    );
   if (longestMs === 0)
-    return warn(`${both}, the two nodes fence each other at the same time, and both are powered off`, advice);
+    return warn(
+      'split.noDelay',
+      `${both}, the two nodes fence each other at the same time, and both are powered off`,
+      advice,
+    );
   if (apartMs === 0) {
     return warn(
+      'split.sameDelay',
       `${both}, both nodes are fenced, because the fence devices have the same delay of ${first.baseMs / 1000} s for each`,
       advice,
     );
   }
   const text = `${both}, both nodes may be fenced: their delays differ by only ${apartMs / 1000} s, and a device may take longer than that`;
-  return warn(text, advice);
+  return warn('split.closeDelays', text, advice);
 }
 
 /** The same check for a cluster in which each node is known to have quorum on its own. */

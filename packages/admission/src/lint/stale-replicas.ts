@@ -9,7 +9,7 @@ export function staleRedisReplicas({ resources }: Configuration): readonly Findi
   return allPrimitives(clones).flatMap(({ id, template = '', agent = templates.get(template)?.agent }) =>
     agent?.provider === 'heartbeat' && agent.type === 'redis'
       ? warning(
-          id,
+          ['redis.staleReplica', id],
           `${id} uses ocf:heartbeat:redis, which can promote a disconnected replica; the other servers then discard their newer data`,
           'switch to ocf:systole:redis, as examples/redis/README.md describes',
         )

@@ -51,6 +51,7 @@ export function slowStop(id: string, stopMs: number, evidence: string, limit: St
   if (stopMs <= limit.limitMs) return undefined;
   const watchdogS = Math.floor((stopMs + Math.min(limit.graceMs, Math.max(stopMs, defaultGraceMs))) / 1000) + 1;
   return {
+    code: 'stop.tooSlow',
     level: 'warning',
     id,
     text: `${id} ${evidence} ${seconds(stopMs)} to stop, but ${describeLimit(limit)}`,

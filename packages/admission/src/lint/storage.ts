@@ -3,13 +3,10 @@ import { type Element, parseTree, type Primitive } from '@systole/cib';
 import { clusterOptionsOf } from '@systole/language/model/cluster-options';
 import type { Item } from '@systole/language/model/items';
 import { type Finding, isYes, values } from './finding.ts';
+import { warning, type Reason } from './violation.ts';
 
-const warning = (id: string, text: string, advice: string): Finding => ({
-  level: 'warning',
-  id,
-  text: `${id}: ${text}`,
-  advice,
-});
+const hazard = (reason: Reason, text: string, advice: string): Finding =>
+  warning(reason, `${reason[1]}: ${text}`, advice);
 
 /** Returns the name of the DLM user that a primitive runs (lvmlockd, gfs2 or ocfs2), if any. */
 function lockUse({ agent, parameters }: Primitive): string | undefined {
@@ -25,16 +22,16 @@ export function sharedLocks(items: readonly Item[], primitives: readonly Primiti
   const found: Finding[] = [];
   if (!clusterOptionsOf(items).get('fencing-enabled') && !isYes(values(parameters, 'allow_stonith_disabled')))
     found.push(
-      warning(
-        id,
+      hazard(
+        ['locks.noFencing', id],
         'the lock manager does not start while fencing is disabled',
         'set up fencing first: docs/how-to/fencing.md',
       ),
     );
   if (clusterOptionsOf(items).get('no-quorum-policy') === 'stop')
     found.push(
-      warning(
-        id,
+      hazard(
+        ['locks.quorumPolicy', id],
         'after a loss of quorum, resources that use its locks are stopped, and the stop may block on a lock until it fails',
         'property no-quorum-policy=freeze',
       ),
@@ -48,12 +45,16 @@ function withoutManager(primitive: Primitive): readonly Finding[] {
   const advice = 'start a clone of ocf:pacemaker:controld before it';
   return [
     use === 'ocfs2'
-      ? warning(
-          primitive.id,
+      ? hazard(
+          ['locks.o2cb', primitive.id],
           'without a lock manager, OCFS2 uses o2cb, which has its own membership and resets nodes independently of the cluster',
           `${advice}, and run tunefs.ocfs2 --update-cluster-stack`,
         )
-      : warning(primitive.id, `${use} requires a lock manager, but none is configured`, advice),
+      : hazard(
+          ['locks.noManager', primitive.id, use],
+          `${use} requires a lock manager, but none is configured`,
+          advice,
+        ),
   ];
 }
 
@@ -79,24 +80,24 @@ export const lintDrbd = (
     const found: Finding[] = [];
     if ((options.get('fencing') ?? 'dont-care') === 'dont-care' && (options.get('quorum') ?? 'off') === 'off')
       found.push(
-        warning(
-          id,
+        hazard(
+          ['drbd.noFencing', id],
           'DRBD has neither fencing nor quorum configured, so a replica with stale data may be promoted',
           'set fencing resource-and-stonith and the handlers shown in examples/drbd/db.res',
         ),
       );
     if (settings.major >= 9 && options.get('fence-peer')?.includes('crm-fence-peer.sh') === true)
       found.push(
-        warning(
-          id,
+        hazard(
+          ['drbd.oldHandler', id],
           `crm-fence-peer.sh is the handler for DRBD 8, but this is DRBD ${settings.major}`,
           'use crm-fence-peer.9.sh and crm-unfence-peer.9.sh',
         ),
       );
     if (isYes(options.get('allow-two-primaries')) && !primitives.some((one) => lockUse(one) !== undefined))
       found.push(
-        warning(
-          id,
+        hazard(
+          ['drbd.twoPrimaries', id],
           'DRBD allows two primaries, but no cluster file system or lvmlockd coordinates their writes',
           'remove allow-two-primaries, unless it is needed for live migration of virtual machines',
         ),

@@ -37,6 +37,8 @@ export function tickets(configuration: Configuration, items: readonly Item[]): r
       const text = `ticket-auto includes ${id}, but no constraint uses that ticket`;
       return [
         {
+          code: 'ticket.unused',
+          fields: [id],
           level: 'warning',
           text,
           advice: `systole configure rsc_ticket ID ${id}: RESOURCE, or remove it from ticket-auto`,
@@ -46,7 +48,15 @@ export function tickets(configuration: Configuration, items: readonly Item[]): r
     const frozen = asking.find((one) => one.kind === 'ticket' && one.lossPolicy === 'freeze');
     if (frozen !== undefined) {
       const text = `ticket-auto cannot move ${id}: with loss-policy=freeze in ${frozen.id}, the ticket stays pinned to its site`;
-      return [{ level: 'warning', text, advice: 'use loss-policy=stop, demote or fence for automatic failover' }];
+      return [
+        {
+          code: 'ticket.frozen',
+          fields: [id, frozen.id],
+          level: 'warning',
+          text,
+          advice: 'use loss-policy=stop, demote or fence for automatic failover',
+        },
+      ];
     }
     const [longest] = asking
       .flatMap(namedResources)
@@ -58,7 +68,13 @@ export function tickets(configuration: Configuration, items: readonly Item[]): r
     const text = `another site starts the resources of ticket ${id} ${written} after this site loses it, but ${resource} may take ${formatDuration(ms)} to stop`;
     const enough = formatDuration(ms + 15_000);
     return [
-      { level: 'warning', text, advice: `at all sites: systole configure property ticket-acquire-after=${enough}` },
+      {
+        code: 'ticket.slowStop',
+        fields: [id, resource, ms, afterMs],
+        level: 'warning',
+        text,
+        advice: `at all sites: systole configure property ticket-acquire-after=${enough}`,
+      },
     ];
   });
 }

@@ -65,7 +65,7 @@ function findings(
     const now = written === undefined ? `${fallback} (from op_defaults)` : written;
     return [
       warning(
-        primitive.id,
+        ['operation.belowRecommended', primitive.id, name, role ?? '', timeout],
         `${primitive.id}: the ${name}${role === undefined ? '' : ` (${role})`} timeout is ${now}, but ${formatAgentName(agent)} recommends ${formatDuration(advised)}`,
         `set timeout=${formatDuration(advised)} or more for its ${name} operation`,
       ),

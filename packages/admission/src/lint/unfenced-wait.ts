@@ -9,7 +9,7 @@ const unremarkableMs = 10_000;
 export function unfencedWait(
   configuration: Configuration,
   { isTwoNode, hasDevice }: QuorumFacts = {},
-): readonly Required<Pick<Finding, 'level' | 'id' | 'text' | 'advice'>>[] {
+): readonly (Finding & { readonly id: string })[] {
   // In two-node mode both sides keep quorum, so there is no stop to wait for. A pair is assumed to use it.
   const members = configuration.nodes.filter(({ type = 'member' }) => type === 'member').length;
   const hasMajority = members > 2 || (members === 2 && (hasDevice === true || isTwoNode === false));
@@ -20,6 +20,8 @@ export function unfencedWait(
   if (longest === undefined || longest.ms <= unremarkableMs) return [];
   return [
     {
+      code: 'failover.unfencedWait',
+      fields: [longest.ms],
       level: 'warning',
       id: longest.id,
       text: `without fencing, a failover waits up to ${Math.ceil(longest.ms / 1000)} s, because a lost node may still be stopping ${longest.id}`,

@@ -39,7 +39,11 @@ export const harmfulVolumeSettings = (configuration: Configuration): readonly Fi
 function cloneSettings({ resources }: Configuration, { clone }: Volume): readonly Finding[] {
   const meta = unconditionalValues(resources.find(({ id }) => id === clone)?.meta ?? []);
   const wrong = (name: string, value: string, harm: string): Finding =>
-    warning(clone, `${clone}: ${harm}`, sh`systole resource meta ${clone} set ${name} ${value}`);
+    warning(
+      ['volume.setting', clone, name],
+      `${clone}: ${harm}`,
+      sh`systole resource meta ${clone} set ${name} ${value}`,
+    );
   return [
     ...(metaAttribute(meta, 'promotable')
       ? []
@@ -70,7 +74,7 @@ function copies(configuration: Configuration, volume: Volume): readonly Finding[
       ? []
       : [
           warning(
-            primitive,
+            ['volume.copies', primitive],
             `${primitive}: the parameter copies must name two different nodes`,
             `restore it: ${sh`systole configure edit ${primitive}`}`,
           ),
@@ -79,13 +83,17 @@ function copies(configuration: Configuration, volume: Volume): readonly Finding[
     ...nodes
       .filter((node) => known.length > 0 && !known.includes(node))
       .map((node) =>
-        warning(primitive, `${primitive} has a copy on ${node}, which is not a node of the cluster`, replace(node)),
+        warning(
+          ['volume.unknownNode', primitive, node],
+          `${primitive} has a copy on ${node}, which is not a node of the cluster`,
+          replace(node),
+        ),
       ),
     ...(holder === undefined || nodes.includes(holder)
       ? []
       : [
           warning(
-            soleCopyId(name),
+            ['volume.unknownHolder', soleCopyId(name), holder],
             `${primitive} cannot be promoted: ${holder} has the only current copy, but is not in the parameter copies`,
             `put ${holder} back, or accept the loss of its newer data: ${sh`systole service promote ${name}`} NODE`,
           ),
@@ -100,7 +108,7 @@ const conflicts = (volume: Volume, all: readonly Volume[]): readonly Finding[] =
     .filter((other) => other.directories.some((directory) => volume.directories.includes(directory)))
     .map((other) =>
       warning(
-        volume.primitive,
+        ['volume.sameDirectory', volume.primitive, other.primitive],
         `${volume.primitive} and ${other.primitive} are mounted on the same directory, so one hides the other's data`,
         'give each service its own directory',
       ),
@@ -136,7 +144,7 @@ function ties(configuration: Configuration, { name, ids }: ServiceParts, volume:
   if (name === clone)
     return [
       warning(
-        clone,
+        ['volume.unused', clone],
         `no service is colocated with the volume ${clone}, so its service may start on a node without the data`,
         `add: colocation ID inf: SERVICE ${clone}:Promoted`,
       ),
@@ -146,7 +154,7 @@ function ties(configuration: Configuration, { name, ids }: ServiceParts, volume:
       ? []
       : [
           warning(
-            name,
+            ['volume.notColocated', name],
             `${name} may start on a node where its volume is not mounted`,
             `add: colocation ${name}-with-data inf: ${name} ${clone}:Promoted`,
           ),
@@ -155,7 +163,7 @@ function ties(configuration: Configuration, { name, ids }: ServiceParts, volume:
       ? []
       : [
           warning(
-            name,
+            ['volume.notOrdered', name],
             `${name} may start before its volume is mounted, or still be running when it is unmounted`,
             `add: order data-then-${name} Mandatory: ${clone}:promote ${name}:start`,
           ),
@@ -173,7 +181,7 @@ export function splitBrainHazards(
   if (clusterOption(configuration, 'fencing-enabled') || !(ignoresQuorum || facts.isTwoNode === true)) return [];
   return [
     warning(
-      clone,
+      ['volume.splitBrain', clone],
       `without fencing or a majority, both copies of ${clone} accept writes in a split brain, and those of one are lost`,
       ignoresQuorum
         ? 'enable fencing, or run: systole configure property no-quorum-policy=stop'

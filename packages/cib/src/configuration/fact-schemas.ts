@@ -48,18 +48,18 @@ const listedMax = 50;
 const shortened = (_name: string, value: unknown): unknown =>
   Array.isArray(value) ? (value.length === 0 ? undefined : value.slice(0, listedMax)) : value;
 
-/** An empty object or list is not published. With `shortensLists`, empty lists within it are omitted too, and long ones are cut. */
+/** An empty object or list is not published. With `short lists`, empty lists within it are omitted too, and long ones are cut. */
 export const json = <Value extends object>(
   isValid: (value: Value) => boolean,
-  shortensLists = false,
+  kind: 'object' | 'list' | 'short lists' = 'object',
 ): FactSchema<Value> => ({
   encode(value) {
     const limited = Array.isArray(value) ? value.slice(0, listedMax) : value;
-    const encoded = JSON.stringify(limited, shortensLists ? shortened : undefined);
+    const encoded = JSON.stringify(limited, kind === 'short lists' ? shortened : undefined);
     return encoded === '{}' || encoded === '[]' ? undefined : encoded;
   },
   decode(encoded) {
-    if (!encoded.startsWith('{') && !encoded.startsWith('[')) return undefined;
+    if (!encoded.startsWith(kind === 'list' ? '[' : '{')) return undefined;
     try {
       const value = JSON.parse(encoded) as Value;
       return isValid(value) ? value : undefined;

@@ -97,9 +97,9 @@ export const nodeFacts = {
   /** What the members tell each other about the client probes of a service. */
   probes: { name: '#probes-', schema: json(isProbeReport) },
   /** What only the node itself can know about its ability to take over. */
-  readiness: { name: '#readiness', schema: json(isReadiness, true) },
+  readiness: { name: '#readiness', schema: json(isReadiness, 'short lists') },
   /** On the DC: the result of the latest standby checks. */
-  standbyProblems: { name: '#standby-problems', schema: json(isProblemList) },
+  standbyProblems: { name: '#standby-problems', schema: json(isProblemList, 'list') },
   /** The state disk cannot store changes. */
   diskProblem: { name: '#disk-problem', schema: text },
   diskStall: {

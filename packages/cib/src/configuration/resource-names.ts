@@ -109,6 +109,15 @@ export class ResourceNames {
     return (part && (part.kind === 'data' ? dataOperations : partOperations)[operation]) ?? fallback;
   }
 
+  /** The name of a node attribute may end in an ID: `master-wiki-volume` is `master of wiki's data`. */
+  attribute(name: string): string {
+    for (let at = name.indexOf('-'); at !== -1; at = name.indexOf('-', at + 1)) {
+      const id = name.slice(at + 1);
+      if (this.partOf(id) !== undefined) return `${name.slice(0, at)} of ${this.of(id)}`;
+    }
+    return name;
+  }
+
   /** For a sentence that has already named the service: `it`, `php8.2-fpm`, `its data`. `sole` stands for its only program. */
   withinService(id: string, sole: string = 'it'): string {
     const part = this.partOf(id);

@@ -26,6 +26,8 @@ export interface OptionProblem extends Diagnostic<'error' | 'warning'> {
   readonly name: string;
   /** What is wrong, starting with the owner. It is the same for the same mistake, so it can be compared across changes. */
   readonly text: string;
+  /** The name, with its masked value if that is the problem. */
+  readonly setting: string;
   /** How to fix it. */
   readonly advice: string;
 }
@@ -119,7 +121,14 @@ const problemAt = (
   name: string,
   subject: string,
   { reason, ...problem }: ValueProblem,
-): OptionProblem => ({ ...owner, ...problem, kind, name, text: `${owner.owner}: ${subject} ${reason}` });
+): OptionProblem => ({
+  ...owner,
+  ...problem,
+  kind,
+  name,
+  setting: subject,
+  text: `${owner.owner}: ${subject} ${reason}`,
+});
 
 /** `#default` resets an option, and `lrm://` stands for a secret that is kept on the nodes. */
 const isPlaceholder = (value: string): boolean => value.toLowerCase() === '#default' || value === 'lrm://';

@@ -2,14 +2,13 @@
  * Collects the findings of `verify`: configuration errors, common pitfalls, and mismatches with the metadata of local
  * agents.
  */
-import type { Finding } from '@systole/admission/lint/finding';
 import { missingGrace } from '@systole/admission/lint/grace';
 import { lint } from '@systole/admission/lint/lint';
 import { postgresqlPairs } from '@systole/admission/lint/postgresql';
 import type { QuorumFacts } from '@systole/admission/lint/split';
 import { slowStops, stopLimit, stopLimitNote } from '@systole/admission/lint/stop-limit';
 import { lintDrbd } from '@systole/admission/lint/storage';
-import type { StatusReport } from '@systole/api';
+import type { Finding, StatusReport } from '@systole/api';
 import { allPrimitives, type Configuration, emptyCib, emptyConfiguration } from '@systole/cib';
 import { formatDiagnostic } from '@systole/kernel';
 import { type AgentDescription, type AgentName, formatAgentName } from '@systole/ra';

@@ -85,7 +85,7 @@ export const service: Level = {
     },
     {
       word: 'stop',
-      summary: 'stop a service on all nodes, until you start it again',
+      summary: 'stop a service on all nodes and release its addresses, until you start it again',
       safety: { simulatedAs: 'stop' },
       examples: ['systole --wait service stop web'],
       arguments: [one('NAME', 'resource')],

@@ -25,7 +25,8 @@ export function segmentsOf(message: string): readonly Segment[] {
 
 /** Whether an action takes a service or a node down, deletes something, or risks data. */
 export function isDestructive(draft: Draft): boolean {
-  if ('lines' in draft) return draft.lines.some((line) => /^(?:resource stop|configure delete) /.test(line));
+  if ('lines' in draft)
+    return draft.lines.some((line) => /^(?:(?:resource|service) stop|configure delete) /.test(line));
   if (!('act' in draft)) return false;
   return draft.act === 'confirmDown' || (draft.act === 'fence' && draft.action !== 'on');
 }

@@ -1,4 +1,5 @@
 /** The buttons that the pages of resources and services share. */
+import { namesIn } from '@systole/api/resource-names';
 import { ArrowRightLeft, Eraser, Hand, Play, RotateCw, Square } from 'lucide';
 import type { ComponentChildren, JSX } from 'preact';
 import { useCluster } from '../cluster.ts';
@@ -15,7 +16,10 @@ interface Props {
 }
 
 export function ResourceActions({ name, instances, children }: Props): JSX.Element {
-  const { failures } = useCluster().status;
+  const { status } = useCluster();
+  const { failures } = status;
+  const [level, , owner] = namesIn(status).command('start', name);
+  const isService = level === 'service' && owner === name;
   const rows = instances.map(({ row }) => row);
   const hasFailed = failures.some(({ resource }) => instances.some((one) => one.name === baseName(resource)));
   const id = quoted(name);
@@ -34,9 +38,20 @@ export function ResourceActions({ name, instances, children }: Props): JSX.Eleme
         <Action label={`Manage ${name}`} text="Manage" icon={Hand} does={`resource manage ${id}`} />
       )}
       {rows.some(({ flags }) => flags.includes('disabled')) ? (
-        <Action label={`Start ${name}`} text="Start" icon={Play} variant="primary" does={`resource start ${id}`} />
+        <Action
+          label={`Start ${name}`}
+          text="Start"
+          icon={Play}
+          variant="primary"
+          does={`${isService ? 'service' : 'resource'} start ${id}`}
+        />
       ) : (
-        <Action label={`Stop ${name}`} text="Stop" icon={Square} does={`resource stop ${id}`} />
+        <Action
+          label={`Stop ${name}`}
+          text="Stop"
+          icon={Square}
+          does={`${isService ? 'service' : 'resource'} stop ${id}`}
+        />
       )}
     </div>
   );

@@ -5,7 +5,7 @@
  * It executes what `controller.machine.ts` decides. Its state is discarded when the node stops being DC; operations
  * still running by then are recorded as pending in the status.
  */
-import { type Cib, clusterOption, type Location, policyInput } from '@systole/cib';
+import { type Cib, clusterOption, configuredNames, type Location, policyInput } from '@systole/cib';
 import { idMaker, invariant, unreachable } from '@systole/kernel';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { type BlockedAction, type TransitionEffect, TransitionEngine } from '@systole/te';
@@ -287,7 +287,8 @@ export class DcTransitions {
       transition.actions.flatMap(({ maintenance }) => (maintenance === undefined ? [] : Object.entries(maintenance))),
     );
     if (Object.keys(nodes).length > 0) this.#context.post({ type: 'maintained', nodes });
-    this.#feed(this.#engine.step({ type: 'start', transitionId: id, transition }, this.#context.now));
+    const nameOf = (resource: string): string => configuredNames(this.#context.cib().configuration).of(resource);
+    this.#feed(this.#engine.step({ type: 'start', transitionId: id, transition, nameOf }, this.#context.now));
   }
 
   abort(reason: string): void {

@@ -2,7 +2,7 @@
  * Tracks the operations that were in flight when the DC last asked for a plan: which actions wait for them, whether any
  * has finished since, and the timeouts of those that another DC requested.
  */
-import type { Cib } from '@systole/cib';
+import { type Cib, configuredNames, type ResourceNames } from '@systole/cib';
 import type { Transition } from '@systole/pe';
 import type { CrmContext } from '../contract/crm-context.ts';
 import { report } from '../contract/reports.ts';
@@ -138,7 +138,7 @@ export class PendingWork {
     if (first === undefined) return undefined;
     const blockers = new Set(this.#held.flatMap(({ action, blocker }) => (isWork(action) ? [blocker.id] : [])));
     const isUrgent = this.#finished.some(({ id, operation }) => affectsOthers(operation) || blockers.has(id));
-    return { reason: `the end of ${nameOf(first)}`, isUrgent };
+    return { reason: `the end of ${nameOf(first, configuredNames(this.#sources.cib().configuration))}`, isUrgent };
   }
 
   /**
@@ -193,5 +193,7 @@ export class PendingWork {
 
 const isWork = ({ kind, operation }: HeldAction['action']): boolean => kind !== 'pseudo' && operation !== 'monitor';
 
-const nameOf = ({ operation, resource, node }: InFlight): string =>
-  resource === undefined ? `the fencing of ${node}` : `the ${operation} of ${resource} on ${node}`;
+const nameOf = ({ operation, resource, node }: InFlight, names: ResourceNames): string =>
+  resource === undefined
+    ? `the fencing of ${node}`
+    : `the ${names.operation(resource, operation)} of ${names.of(resource)} on ${node}`;

@@ -51,7 +51,7 @@ export class ReplicaReporter {
       if (!this.#suspects.has(key)) continue;
       this.#alerted.add(key);
       const { state, cause = '' } = replication ?? {};
-      await setAttributes(node, { [name]: state === 'invalid' ? cause : `broken: ${cause}` });
+      await publish(factRequest(node, { [name]: state === 'invalid' ? cause : `broken: ${cause}` }));
     }
     this.#suspects = suspects;
   }

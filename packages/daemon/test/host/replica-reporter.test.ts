@@ -21,7 +21,7 @@ async function published(...states: readonly string[]): Promise<readonly string[
       Promise.resolve({ ...factsOf(cib).report, quorate: true, transition: { state: 'idle' } } as StatusReport),
     publish: ({ node: target, values: update }) => {
       cib = withAttributeUpdate(cib, { node: target, values: update });
-      return Promise.resolve(values.push(...Object.values(update)));
+      return Promise.resolve(values.push(...Object.values(update).map(String)));
     },
   });
   for (const state of states) {

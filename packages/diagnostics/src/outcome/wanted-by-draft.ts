@@ -44,6 +44,7 @@ function wantedBy([level, command, ...args]: readonly string[], before: Snapshot
     case 'service start':
       return wanted.started(subjects(), before.status);
     case 'resource stop':
+    case 'service stop':
       return wanted.stopped(subjects());
     case 'resource promote':
     case 'resource demote':

@@ -20,25 +20,38 @@ export function checkItems(items: readonly Item[], before: readonly Item[]): voi
   if (fresh.length > 0) throw new LanguageProblems(fresh.slice(0, PROBLEMS_SHOWN));
 }
 
-export function problemsOf(items: readonly Item[]): readonly LanguageProblem[] {
-  const problems: LanguageProblem[] = [];
+const problemsOf = (items: readonly Item[]): readonly LanguageProblem[] =>
+  itemProblems(items).map(
+    ({ item, name, message }) =>
+      new LanguageProblem(message, {
+        place: name === '' ? item.place : (item.locate?.(name) ?? item.place),
+        code: 'refused',
+      }),
+  );
+
+interface ItemProblem {
+  readonly item: Item;
+  /** The offending word, if there is one. */
+  readonly name: string;
+  readonly message: string;
+}
+
+export function itemProblems(items: readonly Item[]): readonly ItemProblem[] {
+  const found: ItemProblem[] = [];
   const byId = new Map(items.filter((item) => item.kind !== 'node').map((item) => [item.id, item]));
-  const report: Report = (item, message, name) => {
-    const place = name === undefined ? item.place : (item.locate?.(name) ?? item.place);
-    problems.push(new LanguageProblem(message, { place, code: 'refused' }));
-  };
+  const report: Report = (item, message, name = '') => void found.push({ item, name, message });
   checkUniqueIds(items, report);
   checkContainers(items, byId, report);
   for (const item of items) checkNames(item, items, byId, report);
-  return problems;
+  return found;
 }
 
-/** The part of `problemsOf` that is about the devices of fencing levels and the members of tags. */
-export function danglingMembers(items: readonly Item[]): readonly { readonly id: string; readonly message: string }[] {
-  const found: { id: string; message: string }[] = [];
+/** The part of `itemProblems` that is about the devices of fencing levels and the members of tags. */
+export function danglingMembers(items: readonly Item[]): readonly ItemProblem[] {
+  const found: ItemProblem[] = [];
   const byId = new Map(items.filter((item) => item.kind !== 'node').map((item) => [item.id, item]));
   for (const item of items.filter(({ kind }) => kind === 'fencing' || kind === 'tag'))
-    checkNames(item, items, byId, ({ id }, message) => found.push({ id, message }));
+    checkNames(item, items, byId, (_item, message, name = '') => found.push({ item, name, message }));
   return found;
 }
 

@@ -14,7 +14,7 @@ import { type AttributeUpdate, namedNodes, type OperationFacts } from './operati
 import { clearPlacement } from './placement.ts';
 import { setResourceMaintenance, setResourceMeta, setRole } from './resource-meta.ts';
 import { relocateResources, restartResources } from './restart.ts';
-import { clearService, startService } from './service.ts';
+import { clearService, startService, stopService } from './service.ts';
 
 type Facts = OperationFacts & Pick<Cib, 'status'>;
 
@@ -145,6 +145,7 @@ const commands: Readonly<Record<string, LineCommand>> = {
     edit: (draft, [id = '', node]) => clearPlacement(draft, id, node),
   },
   'service start': { usage: 'NAME', count: [1, 1], edit: (draft, [name = '']) => startService(draft, name) },
+  'service stop': { usage: 'NAME', count: [1, 1], edit: (draft, [name = '']) => stopService(draft, name) },
   'service clear': {
     usage: 'NAME [NODE]',
     count: [1, 2],

@@ -26,6 +26,15 @@ export function startService(draft: Draft, name: string): void {
   setRole(draft, serviceNamed(draft.finish(), name).ids, 'Started');
 }
 
+/** Its addresses are released. A replicated volume keeps running, so that its copies stay in sync. */
+export const stoppedWith = (configuration: Configuration, name: string): readonly string[] => [
+  name,
+  ...serviceNamed(configuration, name).addressTops,
+];
+
+export const stopService = (draft: Draft, name: string): void =>
+  setRole(draft, stoppedWith(draft.finish(), name), 'Stopped');
+
 /** The move of a stateless service is a constraint on its address. */
 export function clearService(draft: Draft, name: string, node?: string): void {
   for (const top of serviceNamed(draft.finish(), name).tops) clearPlacement(draft, top, node);

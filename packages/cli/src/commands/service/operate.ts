@@ -2,8 +2,7 @@
 import type { ServiceParts } from '@systole/cib';
 import { started, stopped, subjectsOf } from '@systole/diagnostics/outcome/wanted-state';
 import { Draft } from '@systole/language/draft/draft';
-import { setRole } from '@systole/language/edits/resource-meta';
-import { clearService, serviceNamed, startService } from '@systole/language/edits/service';
+import { clearService, serviceNamed, startService, stoppedWith, stopService } from '@systole/language/edits/service';
 import { changeConfiguration } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 
@@ -25,15 +24,14 @@ export const start: Command = async (context, [name = '']) => {
   );
 };
 
-/** A replicated volume keeps running, so that its copies stay in sync. */
 export const stop: Command = async (context, [name = '']) => {
   const { configuration } = await context.client.cib();
   const { tops } = serviceNamed(configuration, name);
-  const wanted = stopped(subjectsOf(new Draft(configuration), [name]));
+  const wanted = stopped(subjectsOf(new Draft(configuration), stoppedWith(configuration, name)));
   await changeConfiguration(
     context,
     `service stop ${name}`,
-    (draft) => setRole(draft, [name], 'Stopped'),
+    (draft) => stopService(draft, name),
     tops,
     () => wanted,
   );
