@@ -212,7 +212,7 @@ test("a volume's recovery is described as that of the service", () => {
         "the file system has become read-only",
         "The cluster is recovering it.",
         "the replica of wiki's data on n1 is not running",
-        "Until it starts, wiki cannot fail over; if it does not start, run: systole explain wiki-volume",
+        "Until it starts, wiki cannot fail over; if it does not start, run: systole explain wiki",
         "wiki changing: its data is not mounted",
       ],
       [

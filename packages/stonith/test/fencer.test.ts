@@ -161,9 +161,7 @@ describe('a fencing operation', () => {
     const failed = fencers.fence('alpha', 'gamma');
     expect(failed.outcome).toBe('failed');
     // The device has already failed from alpha, so beta is asked first.
-    expect(failed.reason).toMatch(
-      /bad on beta: the agent exited with code 1: no answer from the power switch; bad on alpha/,
-    );
+    expect(failed.reason).toMatch(/bad on beta, alpha: the agent exited with code 1: no answer from the power switch/);
   });
 
   test('that succeeds with another device reports the earlier failures to all nodes', () => {

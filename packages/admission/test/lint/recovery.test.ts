@@ -58,7 +58,16 @@ describe('a change that slows a failover', () => {
 });
 
 test.for([
-  ['', ['db'], { recoveryClass: 'exclusive', waitsFor: 'quorum and fencing', reason: 'db does not allow duplicates' }],
+  [
+    '',
+    ['db'],
+    {
+      recoveryClass: 'exclusive',
+      waitsFor: 'quorum and fencing',
+      needsFencing: true,
+      reason: 'db does not allow duplicates',
+    },
+  ],
   ['', ['web', 'ip'], { recoveryClass: 'stateless', reason: 'stateless' }],
   [
     'order o db web',
@@ -71,6 +80,7 @@ test.for([
     {
       recoveryClass: 'dependent',
       waitsFor: 'quorum and fencing',
+      needsFencing: true,
       reason: 'the constraint t makes web depend on a ticket',
     },
   ],
