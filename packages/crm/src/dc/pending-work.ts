@@ -163,7 +163,7 @@ export class PendingWork {
     if (!this.inFlight().some(({ id }) => id === operation.id)) return true;
     this.#overdue.add(operation.id);
     const { node, resource } = operation;
-    const text = `no result of ${nameOf(operation)} arrived within its timeout plus cluster-delay; planning without it`;
+    const text = `no result of ${nameOf(operation, configuredNames(this.#sources.cib().configuration))} arrived within its timeout plus cluster-delay; planning without it`;
     this.#context.emit(report('warn', 'operation.overdue', text, { node, resource }));
     return true;
   }
