@@ -72,3 +72,44 @@ describe.for(['this release', 'the latest release'])('a stateless service on dae
     expect(await lab.systole('n1', 'service', 'remove', 'shop')).toContain('stopped and removed');
   });
 });
+
+test(
+  'a single instance restarts in place, and is probed even if its probes are off',
+  { ...skipIf(tooSlow, notHere), timeout: 600_000 },
+  async () => {
+    const nodes = ['n1', 'n2'];
+    await using cluster = await openCluster('property fencing-enabled=false\nrsc_defaults client-probes=false', {
+      nodes,
+      quorum: { two_node: true },
+      settings: { initial_self_healing: true, timing: { profile: 'wan' } },
+    });
+    const { lab } = cluster;
+    const install = (release: string) =>
+      Promise.all(
+        nodes.map((node) =>
+          lab.machine(node).run('sh', '-c', 'echo "$0" >/run/release; echo "$1" >/run/shop.cjs', release, server),
+        ),
+      );
+    const request = `fetch('http://${address}:8080/').then((one) => one.text()).then(console.log)`;
+    const served = async (): Promise<string> => (await lab.client.run(process.execPath, '-e', request)).trim();
+    const settings = ['--ip', address, '--check', 'http://127.0.0.1:8080/', '--no-data'];
+    const deploy = () => lab.trySystole('n2', ['service', 'deploy', 'shop', '--min-uptime', '1s']);
+
+    await install('one');
+    await lab.systole('n1', 'service', 'add', 'shop', '--command', `${process.execPath} /run/shop.cjs`, ...settings);
+    const home = await cluster.runsOn('shop-server');
+    // Only its stickiness keeps it from the other node.
+    await lab.systole('n1', '--wait', 'configure', 'location', 'better', 'shop', '1:', home === 'n1' ? 'n2' : 'n1');
+
+    await install('local');
+    expect(await deploy()).toMatchObject({ code: 1, stderr: expect.stringContaining('listens on 127.0.0.1:8080') });
+    await install('two');
+    expect(await deploy()).toMatchObject({ code: 0, stdout: `shop was restarted on ${home}.\n` });
+    expect(await served()).toBe('two');
+
+    await install('three');
+    await lab.systole('n2', 'resource', 'restart', 'shop');
+    expect([await served(), await cluster.runsOn('shop-server')]).toEqual(['three', home]);
+    expect(await lab.systole('n1', 'configure', 'show')).not.toContain('cli-');
+  },
+);

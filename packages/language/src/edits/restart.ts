@@ -87,13 +87,17 @@ function requestFor(draft: Draft, id: string, facts: RestartFacts, only: string 
     names.includes(resource) ||
     (top.id === id && top.kind === 'bundle' && resource.startsWith(`${id}-`) && !draft.find(resource));
   const records = recordsOf(status, isPart).filter(({ node }) => (only ?? node) === node);
-  const nodes = [...new Set(runningIn(status, isPart).map(({ node }) => node))].filter(
-    (node) => (only ?? node) === node,
-  );
+  // A copy whose stop was refused is still running.
+  const running = [
+    ...rowsNamed(facts.resources, id).flatMap((row) => row.nodes),
+    ...runningIn(status, isPart).map(({ node }) => node),
+  ];
+  const nodes = [...new Set(running)].filter((node) => (only ?? node) === node);
   if (top.kind !== 'clone' || parseBoolean(readValue(top, 'meta', 'promotable') ?? '') === true) {
     const starts = records.filter(
       ({ node, record }) =>
-        record.callId < 0 || (nodes.includes(node) && record.intervalMs === 0 && !isFailure(record)),
+        record.callId < 0 ||
+        (nodes.includes(node) && record.intervalMs === 0 && (!isFailure(record) || record.operation === 'stop')),
     );
     return { calls: callsIn(starts), nodes };
   }

@@ -272,6 +272,18 @@ test('a deploy that is cancelled withdraws its request', () => {
   expect([ended.step, ended.cib.configuration]).toEqual(['failed', web.configuration]);
 });
 
+test('a deploy that 0.8.0 began as a restart in place continues with a request for all instances', () => {
+  const cib = beginDeploy(web, present, { name: 'web' }, author);
+  const current = { node: 'n3', at: present.now, phase: 'starting', starts: [], known: [], wasServing: true };
+  const memory = { before: { holder: 'n1' }, roll: { restarted: { n2: 'start' }, current } };
+  const stored = withProgress(cib.status.procedure ?? expect.unreachable(), { position: 3, round: 4, memory });
+  const reply = (request: Request): Reply =>
+    request.type === 'settle' ? { settled: settled(request.cib, present) } : listening();
+  const step = `restarting web on ${planRoll(web, present, { name: 'web' }).nodes[0]}`;
+  const continued = drive(withProcedure(cib, stored), 'n1', reply, step);
+  expect([continued.step, pendingOperations(continued.cib.configuration).length]).toEqual([step, 1]);
+});
+
 test('a deploy watches an instance for longer than its monitor interval', () => {
   const slow = cluster([fence, 'primitive wiki ocf:heartbeat:Dummy op monitor interval=10s']);
   expect(planRoll(slow, present, { name: 'wiki' }).minUptimeMs).toBe(13_000);

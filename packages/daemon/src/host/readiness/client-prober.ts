@@ -40,8 +40,8 @@ export class ClientProber {
 
   async #execute(effect: ProbeEffect): Promise<ProbeInput> {
     const { service, id } = effect;
-    const addresses = (await this.#attempt('addresses', service, () => this.#localAddresses())) ?? [];
     if (effect.type === 'readSockets') {
+      const addresses = (await this.#attempt('addresses', service, () => this.#localAddresses())) ?? [];
       const sockets = await this.#attempt('sockets', service, () => this.#parts.sockets.socketsOf(service));
       const otherSockets = await this.#attempt('other sockets', service, () =>
         this.#parts.sockets.socketsBeside(service),
@@ -49,7 +49,7 @@ export class ClientProber {
       const nodeAddress = this.#addressOf(effect.node);
       return { type: 'socketsRead', service, id, addresses, ...defined({ sockets, otherSockets, nodeAddress }) };
     }
-    const probeAll = () => Promise.all(effect.targets.map((one) => this.#inTurn(() => this.#probe(one, addresses))));
+    const probeAll = () => Promise.all(effect.targets.map((one) => this.#inTurn(() => this.#probeRemote(one))));
     const outcomes = (await this.#attempt('probes', service, probeAll)) ?? effect.targets.map(() => 'error' as const);
     return { type: 'serviceProbed', service, id, outcomes };
   }
@@ -93,12 +93,23 @@ export class ClientProber {
     }
   }
 
-  async #probe({ node, address, port, check }: ProbeTarget, local: readonly string[]): Promise<ProbeOutcome> {
+  /**
+   * With a local copy of the floating address, as on a load balancer's real server, a probe would not leave this machine. Nor would the
+   * retransmission of one, if the address has moved here in the meantime.
+   */
+  async #probeRemote(target: ProbeTarget): Promise<ProbeOutcome> {
+    const { address } = target;
+    const isLocal = (): boolean =>
+      address !== undefined && this.#localAddresses().some((one) => canonicalHost(one) === canonicalHost(address));
+    if (isLocal()) return 'error';
+    const outcome = await this.#probe(target);
+    return isLocal() ? 'error' : outcome;
+  }
+
+  async #probe({ node, address, port, check }: ProbeTarget): Promise<ProbeOutcome> {
     const host = address ?? this.#addressOf(node) ?? '';
     const family = isIP(host);
-    // With a local copy of the floating address, as on a load balancer's real server, the probe would not leave this machine.
-    const isLocal = address !== undefined && local.some((one) => canonicalHost(one) === canonicalHost(address));
-    if (family === 0 || isLocal) return 'error';
+    if (family === 0) return 'error';
     // Each probe is a single connection, because a firewall may limit their rate.
     const result = check === undefined ? undefined : await checkRemotely(check, { host, port }, probeTimeoutMs);
     if (result !== undefined) return outcomeOf(result);

@@ -1,6 +1,7 @@
 /** Deploys from the console: their preview, and their progress. The daemons drive the procedure, as for `service deploy`. */
 import type { DeployProgress, Draft, PlanStep } from '@systole/api';
 import { diff, formatVersion, type Procedure } from '@systole/cib';
+import { rollsEveryRestart } from '@systole/crm';
 import type { DraftPlan } from '@systole/diagnostics/questions/plan-draft';
 import { defined, SystoleError } from '@systole/kernel';
 import { commandOf, effectOf } from '@systole/language/edits/remedies';
@@ -12,6 +13,7 @@ import type { ServiceMemory } from '@systole/services/steps/memory';
 import { releaseProblems } from '@systole/services/steps/release-problems';
 import type { Backend } from './backend.ts';
 import type { CallerAccess } from './caller-access.ts';
+import { awaitsUpgrade } from './failing-restart.ts';
 import { presentOf } from './present.ts';
 import { checkStandbys } from './standby-checks.ts';
 
@@ -31,6 +33,7 @@ export async function planDeploy(
   if (hidden !== undefined) throw new SystoleError(hidden.code, hidden.message);
   const { node, status } = backend;
   if (node.controller.state.quorum !== 'held') throw new SystoleError('noQuorum', 'a deploy requires quorum');
+  if (!node.controller.supports(rollsEveryRestart)) throw new SystoleError('refused', awaitsUpgrade);
   const problems = await checkStandbys(backend);
   const { failures } = await status.current();
   const { cib, present } = presentOf(backend);

@@ -6,10 +6,11 @@ import {
   applyChange,
   type Cib,
   type Configuration,
+  declaresHotStandby,
   pendingOperations,
-  proceduresIn,
   resourcesWithin,
   restartId,
+  unconditionalValues,
 } from '@systole/cib';
 import { type Answer, rollsEveryRestart } from '@systole/crm';
 import type { NodeRequest } from '@systole/node';
@@ -26,21 +27,23 @@ function restartingPairs(configuration: Configuration): readonly string[] {
   return postgresqlPairs(configuration).flatMap(({ id }) => (primitives.has(id) ? id : []));
 }
 
-/** The restarts and deploys in progress. */
-const restartsIn = ({ configuration, status }: Cib): ReadonlySet<string> =>
-  new Set([
-    ...pendingOperations(configuration).flatMap(({ kind, ids }) => (kind === 'restart' ? ids : [])),
-    ...proceduresIn(status).flatMap(({ kind, runId }) => (kind === 'deploy' ? runId : [])),
-  ]);
+/** The requests that only a DC of this release obeys: all but those for a hot standby. */
+function newRequestsIn({ configuration }: Cib): ReadonlySet<string> {
+  const others = configuration.resources
+    .filter(({ kind, meta }) => kind !== 'clone' || !declaresHotStandby(unconditionalValues(meta)))
+    .flatMap(resourcesWithin);
+  const requested = pendingOperations(configuration).flatMap((one) => (one.kind === 'restart' ? one.resources : []));
+  return new Set(requested.filter((id) => others.some((one) => one.id === id)));
+}
 
-/** A DC of the previous release would ignore the request. */
+export const awaitsUpgrade =
+  'nothing was restarted, because some nodes still run the previous release of Systole; finish the upgrade first';
+
 function refusalDuringUpgrade({ node }: Backend, request: NodeRequest): Answer | undefined {
   if (request.type !== 'change' || node.controller.supports(rollsEveryRestart)) return undefined;
   const after = applyChange(node.cib, request.change);
-  if (!after.ok || restartsIn(after.value).isSubsetOf(restartsIn(node.cib))) return undefined;
-  const message =
-    'nothing was restarted, because some nodes still run the previous release of Systole. Finish the upgrade, or use "systole resource stop" and "systole resource start"';
-  return { ok: false, code: 'refused', message };
+  if (!after.ok || newRequestsIn(after.value).isSubsetOf(newRequestsIn(node.cib))) return undefined;
+  return { ok: false, code: 'refused', message: `${awaitsUpgrade}, or stop and start the resource` };
 }
 
 export const refusalOfRestart = async (backend: Backend, request: NodeRequest): Promise<Answer | undefined> =>

@@ -9,6 +9,7 @@ import {
   proceduresIn,
   withoutInput,
 } from '@systole/cib';
+import { rollsEveryRestart } from '@systole/crm';
 import { ok, SystoleError } from '@systole/kernel';
 import { type DrivenClaim, isDriven, restrictedUserOf } from '@systole/procedures/driven-record';
 import { controlled } from '@systole/procedures/driven/control';
@@ -19,6 +20,7 @@ import { changesRefused } from '@systole/status/disk-problems';
 import type { Backend } from '../request/backend.ts';
 import type { CallerAccess } from '../request/caller-access.ts';
 import type { Outcome, SomeHandlers } from '../request/dispatch.ts';
+import { awaitsUpgrade } from '../request/failing-restart.ts';
 
 type Empty = Readonly<Record<string, never>>;
 
@@ -76,6 +78,8 @@ function started({ node, wall }: Backend, access: CallerAccess, request: Procedu
   // Only for feature set 15, which would execute the steps without checking the permissions.
   if (!writesAll && !node.areMembersUpgraded)
     throw new SystoleError('refused', `"${claim.command}" requires "write cib" until all members are upgraded`);
+  if (kind === 'deploy' && !node.controller.supports(rollsEveryRestart))
+    throw new SystoleError('refused', awaitsUpgrade);
   needSteps(claim, self);
   const author = {
     runId,
