@@ -54,6 +54,11 @@ export const targets: readonly Target[] = [
   { ...ofPackage('diagnostics'), name: 'outcome', files: ['packages/diagnostics/src/outcome/**'] },
   ...['pgsql', 'redis', 'vip', 'volume'].map(ofAgent),
   {
+    name: 'replication',
+    files: ['packages/ra/{src,drivers}/replication/**'],
+    tests: ['packages/ra/test/{replication/*,redis-*}.test.ts', 'test/model/replication.test.ts'],
+  },
+  {
     name: 'drivers',
     files: ['packages/ra/drivers/{systemd-unit,lease-guard}', 'packages/ra/drivers/systemd/**'],
     tests: ['packages/ra/test/systemd/*.test.ts', 'packages/daemon/test/host/lease-guards.test.ts'],

@@ -117,6 +117,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
   ],
   procedures: ['driven reboot', '.'],
   quorum: ['arbiter decision tickets witness', 'voters'],
+  ra: ['.', 'replication'],
   services: ['volume', 'definition', 'postgresql recipes state steps', '.'],
   status: ['.', 'resilience', 'standby'],
   simulator: [
@@ -127,7 +128,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'laws/shared',
     'world',
     'operators',
-    'world/volumes',
+    'world/databases world/volumes',
     'world/daemons',
     'world/fencing world/locks world/quorum-device',
     'configuration',

@@ -13,7 +13,7 @@ import {
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { until } from '../../../test/lab/command.ts';
-import { needs, skipIf } from '../../../test/support/needs.ts';
+import { skipIf } from '../../../test/support/needs.ts';
 import { shells } from '../../../test/support/shells.ts';
 import { a, b, hasRedis, Pair, password } from './redis-pair.ts';
 
@@ -22,7 +22,7 @@ for (const shell of shells)
     `a planned move loses nothing under ${shell.name}`,
     { ...skipIf(hasRedis.unmet, shell.unmet), timeout: 120_000 },
     async () => {
-      const pair = await Pair.open(shell.name, '');
+      const pair = await Pair.open('', { shell: shell.name });
       await pair.replicate();
       await pair.redis(a, 'SET', 'last', '1');
       await pair.must(a, 'demote');
@@ -35,9 +35,9 @@ for (const shell of shells)
     },
   );
 
-describe('a pair of servers', { ...skipIf(hasRedis.unmet, needs('dash').unmet), timeout: 120_000 }, () => {
+describe('a pair of servers', { ...skipIf(hasRedis.unmet), timeout: 120_000 }, () => {
   test('waits for all servers at first, loads their snapshots despite appendonly, and keeps the data that loses', async () => {
-    const pair = await Pair.open('dash', 'appendonly yes');
+    const pair = await Pair.open('appendonly yes');
     await pair.seed(a, 'one', 'two');
     await pair.seed(b, 'other');
     const snapshot = readFileSync(join(pair.work, b, 'dump.rdb'));
@@ -53,7 +53,7 @@ describe('a pair of servers', { ...skipIf(hasRedis.unmet, needs('dash').unmet), 
     ['its primary is restored from a snapshot', b],
     ['both disks are intact, and only the primary has the last write', a],
   ] as const)('promotes the newest append-only file after a power cut, if %s', async ([, winner]) => {
-    const pair = await Pair.open('dash', 'appendonly yes\nappendfsync always');
+    const pair = await Pair.open('appendonly yes\nappendfsync always');
     const [disk, snapshot] = [join(pair.work, a), join(pair.work, 'snapshot')];
     await pair.replicate();
     await pair.redis(a, 'SET', 'first', '1');
@@ -80,7 +80,7 @@ describe('a pair of servers', { ...skipIf(hasRedis.unmet, needs('dash').unmet), 
   });
 
   test('reports a primary that is full or busy as degraded, and a frozen one as failed', async () => {
-    const pair = await Pair.open('dash', 'busy-reply-threshold 10');
+    const pair = await Pair.open('busy-reply-threshold 10');
     await pair.replicate();
     const pid = Number(/process_id:(\d+)/u.exec(await pair.redis(a, 'INFO', 'server'))?.[1]);
     const script = pair.redis(a, 'EVAL', 'while true do end', '0');
@@ -103,7 +103,7 @@ describe('a pair of servers', { ...skipIf(hasRedis.unmet, needs('dash').unmet), 
   test.for(['', 'appendonly yes'])(
     'a primary at maxclients becomes a replica without a failure: %j',
     async (settings) => {
-      const pair = await Pair.open('dash', settings);
+      const pair = await Pair.open(settings);
       await pair.replicate();
       await pair.redis(a, 'SET', 'last', '1');
       await pair.redis(a, 'CONFIG', 'SET', 'maxclients', '1');
@@ -117,7 +117,7 @@ describe('a pair of servers', { ...skipIf(hasRedis.unmet, needs('dash').unmet), 
   );
 
   test('refuses writes while its lost replica could be promoted, and continues once that node is fenced', async () => {
-    const pair = await Pair.open('dash', '');
+    const pair = await Pair.open('');
     await pair.replicate();
     expect(await pair.redis(a, 'SET', 'before', '1')).toBe('OK');
     writeFileSync(join(pair.work, `${b}.unclean`), '');
@@ -131,7 +131,7 @@ describe('a pair of servers', { ...skipIf(hasRedis.unmet, needs('dash').unmet), 
   });
 
   test('keeps the last server that cannot save running, and stops it once it can', async () => {
-    const pair = await Pair.open('dash', '');
+    const pair = await Pair.open('');
     await pair.replicate();
     await pair.redis(a, 'SET', 'unsaved', '1');
     await pair.must(a, 'demote');
@@ -148,7 +148,7 @@ describe('a pair of servers', { ...skipIf(hasRedis.unmet, needs('dash').unmet), 
   });
 
   test('enables the append-only file for existing data, which then survives a crash', async () => {
-    const pair = await Pair.open('dash', 'appendonly no');
+    const pair = await Pair.open('appendonly no');
     await pair.seed(a, 'old');
     pair.parameters['appendonly'] = 'true';
     await pair.replicate();
@@ -161,7 +161,7 @@ describe('a pair of servers', { ...skipIf(hasRedis.unmet, needs('dash').unmet), 
 
   test('works without the default user, and saves its data although SHUTDOWN is disabled', async () => {
     const user = `masteruser admin\nuser admin on ${JSON.stringify(`>${password}`)} ~* &* +@all\nuser default off`;
-    const pair = await Pair.open('dash', `rename-command SHUTDOWN ""\n${user}`, ['--user', 'admin']);
+    const pair = await Pair.open(`rename-command SHUTDOWN ""\n${user}`, { login: ['--user', 'admin'] });
     await pair.replicate();
     await pair.redis(a, 'SET', 'last', '1');
     await pair.must(a, 'stop', 'start');
@@ -169,7 +169,7 @@ describe('a pair of servers', { ...skipIf(hasRedis.unmet, needs('dash').unmet), 
   });
 
   test('reports refused writes and a rejected password without a restart, and reveals no password', async () => {
-    const pair = await Pair.open('dash', '');
+    const pair = await Pair.open('');
     await pair.must(b, 'start');
     await pair.must(a, 'start', 'promote');
     await pair.must(b, 'stop');

@@ -1,4 +1,4 @@
-/** Two real Redis servers under `ocf:systole:redis`, each on its own loopback address. The cluster is scripts. */
+/** Two real Redis servers under `ocf:systole:redis`, each on its own loopback address. The cluster is a stand-in. */
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
@@ -8,28 +8,16 @@ import { expect, onTestFinished } from 'vitest';
 import { type Finished, tryRun, until } from '../../../test/lab/command.ts';
 import { needs } from '../../../test/support/needs.ts';
 import { installFor } from '../../../test/support/shells.ts';
+import { agent } from '../agents/redis/agent.ts';
+import { connect } from '../agents/redis/connection.ts';
+import { RedisServer } from '../agents/redis/server.ts';
+import { readSettings } from '../agents/redis/settings.ts';
+import { Instance } from '../drivers/replication/instance.ts';
+import { type AgentCall, reasonLine } from '../src/resident.ts';
+import { callAgent } from '../test/call-agent.ts';
+import { fakeDaemon } from './fake-daemon.ts';
 
 export const hasRedis = needs('redis-server', 'redis-cli');
-
-/** Keeps each attribute in the file NAME@NODE. */
-export const attributeTool = `#!/bin/sh
-cd "\${0%/*}"; node=$OCF_RESKEY_CRM_meta_on_node
-while [ $# != 0 ]; do
-  case $1 in -n) name=$2;; -t) node=cluster;; --promotion=*) name=score;; -U | -v) value=$2;; -A | -G | -D) mode=$1;; esac; shift
-done
-case $mode in
--A) for file in "$name"@*; do [ ! -e "$file" ] || echo "name=\\"$name\\" host=\\"\${file#*@}\\" value=\\"$(cat "$file")\\""; done;;
--G) cat "$name@$node" 2>/dev/null || echo none;;
--D) rm -f "$name@$node";;
-*) printf %s "$value" >"$name@$node";;
-esac`;
-
-/** A node is unclean while the file NODE.unclean exists. */
-export const nodesTool = (nodes: readonly string[]): string => `#!/bin/sh
-for node in ${nodes.join(' ')}; do
-  [ -e "\${0%/*}/$node.unclean" ] && unclean=true || unclean=false
-  echo "<node name=\\"$node\\" pending=\\"false\\" unclean=\\"$unclean\\"/>"
-done`;
 
 /** `REDIS_PROGRAMS` selects another release, or Valkey: it names a directory with `redis-server` and `redis-cli`. */
 const searchPath = [process.env['REDIS_PROGRAMS'] ?? [], '/usr/bin', '/bin'].flat().join(':');
@@ -37,26 +25,31 @@ const searchPath = [process.env['REDIS_PROGRAMS'] ?? [], '/usr/bin', '/bin'].fla
 export const [a, b] = ['127.0.0.2', '127.0.0.3'] as const;
 export const password = 'se "cret';
 
+interface Options {
+  readonly login?: readonly string[];
+  readonly shell?: string;
+}
+
 export class Pair {
   readonly work = mkdtempSync(join(tmpdir(), 'systole-redis-'));
   /** Additional parameters of the resource. */
   readonly parameters: Record<string, string> = {};
   #port = 0;
+  #hasShell = false;
   #login: readonly string[] = [];
 
-  static async open(shell: string, settings: string, login: readonly string[] = []): Promise<Pair> {
+  /** With a `shell`, the agent runs as a program. Otherwise it is a function call, as in the daemon. */
+  static async open(settings: string, { login = [], shell }: Options = {}): Promise<Pair> {
     const pair = new Pair();
     pair.#login = login;
     const { work } = pair;
-    const daemon = createServer().listen(join(work, 'socket'));
+    for (const node of [a, b]) fakeDaemon(work, node, [a, b]);
     const spare = createServer().listen(0, a);
     await once(spare, 'listening');
     pair.#port = (spare.address() as AddressInfo).port;
     await once(spare.close(), 'close');
-    installFor(shell, join(work, 'packages'));
-    for (const tool of ['attrd_updater', 'crm_attribute'])
-      writeFileSync(join(work, tool), attributeTool, { mode: 0o755 });
-    writeFileSync(join(work, 'crm_mon'), nodesTool([a, b]), { mode: 0o755 });
+    pair.#hasShell = shell !== undefined;
+    if (shell !== undefined) installFor(shell, join(work, 'packages'));
     const quoted = JSON.stringify(password);
     writeFileSync(join(work, 'secret.conf'), `requirepass ${quoted}\nmasterauth ${quoted}\n`);
     for (const node of [a, b]) {
@@ -66,13 +59,12 @@ export class Pair {
     }
     onTestFinished(async () => {
       for (const node of [a, b]) await pair.act(node, 'stop');
-      daemon.close();
       rmSync(work, { recursive: true, force: true });
     });
     return pair;
   }
 
-  act(node: string, action: string): Promise<Finished> {
+  #environment(node: string): Readonly<Record<string, string>> {
     const parameters = {
       config: join(this.work, `${node}.conf`),
       user: userInfo().username,
@@ -80,21 +72,45 @@ export class Pair {
       ...this.parameters,
     };
     const meta = { CRM_meta_on_node: node, CRM_meta_clone_max: '2', CRM_meta_notify: 'true' };
-    return tryRun([join(this.work, 'packages/ra/agents/redis/redis'), action], {
-      environment: {
-        PATH: `${this.work}:${searchPath}`,
-        HA_RSCTMP: join(this.work, `run-${node}`),
-        SYSTOLE_SOCKET: join(this.work, 'socket'),
-        OCF_RESOURCE_INSTANCE: 'db',
-        ...Object.fromEntries(
-          Object.entries({ ...parameters, ...meta }).map(([key, value]) => [`OCF_RESKEY_${key}`, value]),
-        ),
-      },
-    });
+    return {
+      PATH: searchPath,
+      SYSTOLE_NODE: process.execPath,
+      NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] ?? '',
+      HA_RSCTMP: join(this.work, `run-${node}`),
+      SYSTOLE_SOCKET: join(this.work, `socket-${node}`),
+      OCF_RESOURCE_INSTANCE: 'db',
+      ...Object.fromEntries(
+        Object.entries({ ...parameters, ...meta }).map(([key, value]) => [`OCF_RESKEY_${key}`, value]),
+      ),
+    };
+  }
+
+  /** Gives access to the node's server, as within an action. */
+  async withServer<Result>(node: string, use: (server: RedisServer) => Promise<Result>): Promise<Result> {
+    const { promise, resolve } = Promise.withResolvers<AgentCall>();
+    await callAgent((call) => Promise.resolve((resolve(call), { code: 0 })), { environment: this.#environment(node) });
+    const call = await promise;
+    using server = new RedisServer(
+      await Instance.of(call, 'redis', userInfo().username),
+      await readSettings(call.parameters),
+      connect,
+    );
+    return await use(server);
+  }
+
+  async act(node: string, action: string): Promise<Pick<Finished, 'code' | 'stderr'>> {
+    const environment = this.#environment(node);
+    if (this.#hasShell)
+      return await tryRun([join(this.work, 'packages/ra/agents/redis/redis'), action], { environment });
+    const answer = await callAgent(agent, { args: [action], environment, timeoutMs: 60_000 });
+    return { code: answer.code, stderr: [...answer.log, reasonLine(answer)].join('\n') };
   }
 
   async must(node: string, ...actions: readonly string[]): Promise<void> {
-    for (const action of actions) expect({ action, ...(await this.act(node, action)) }).toMatchObject({ code: 0 });
+    for (const action of actions) {
+      const { code, stderr } = await this.act(node, action);
+      expect(code, `${action} on ${node}: ${stderr}`).toBe(0);
+    }
   }
 
   async redis(node: string, ...words: readonly string[]): Promise<string> {

@@ -59,6 +59,10 @@ export const residentPrograms = {
   command: { program: 'agents/command/command', actions: ['start', 'monitor'] },
   'health-check': { program: 'drivers/health-check' },
   'init-script': { program: 'drivers/init-script' },
+  redis: {
+    program: 'agents/redis/redis',
+    actions: ['start', 'stop', 'monitor', 'promote', 'demote', 'notify', 'validate-all', 'reload-agent'],
+  },
   'systemd-unit': { program: 'drivers/systemd-unit' },
   // A stop must not wait for the resident process.
   vip: {

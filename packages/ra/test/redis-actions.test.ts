@@ -2,14 +2,19 @@
 import { globSync, rmSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { fullId, info, type Node, open, replica } from './redis-node.ts';
+import { closed, computes, fullId, info, type Node, open, replica, silent } from './redis-node.ts';
 
 const ignoresTerm = 'trap "" TERM; echo; exec sleep 600';
 
 describe('before it follows a primary, a server', () => {
   const situation = (id: string, offset: number) => ({
     'db-position@a': 'primary',
-    'a.INFO': info({ master_replid: fullId('new'), master_replid2: fullId('old'), second_repl_offset: 201 }),
+    'a.INFO': info({
+      role: 'master',
+      master_replid: fullId('new'),
+      master_replid2: fullId('old'),
+      second_repl_offset: 201,
+    }),
     '127.0.0.1.INFO': info({ ...replica, master_replid: fullId(id), master_repl_offset: offset }),
   });
   const kept = ({ work }: Node) =>
@@ -22,45 +27,45 @@ describe('before it follows a primary, a server', () => {
     ['keeps a data set that no primary wrote', 'other', 7, ['systole-kept-']],
   ] as const)('%s', async ([, id, offset, directories]) => {
     const node = await open(situation(id, offset));
-    expect(node.act('monitor').status).toBe(0);
+    expect((await node.act('monitor')).status).toBe(0);
     expect([kept(node), follows(node)]).toEqual([directories, true]);
   });
 
   test('keeps its data if the primary does not respond', async () => {
-    const node = await open({ ...situation('old', 200), 'a.INFO': 'exit 1' });
-    node.act('monitor');
+    const node = await open({ ...situation('old', 200), 'a.INFO': silent });
+    await node.act('monitor');
     expect(kept(node)).toEqual(['systole-last-failover']);
   });
 
   test('keeps a data set once, and reports it until it is deleted', async () => {
     const node = await open(situation('other', 7));
-    node.act('monitor');
+    await node.act('monitor');
     node.write('cp', '#!/bin/sh\nexit 1');
-    node.act('monitor');
+    await node.act('monitor');
     const [directory = ''] = globSync(`${node.work}/data/systole-kept-*`);
     expect([node.read('db-kept@b')?.replace(/^\d+:/u, ''), node.read('replication-db@b')]).toEqual([
       directory,
       'catching-up: synchronizing with a',
     ]);
     rmSync(directory, { recursive: true });
-    node.act('monitor');
+    await node.act('monitor');
     expect(node.read('db-kept@b')).toBeUndefined();
   });
 
   const failures = [
-    ['df', 'printf "heading\\ndisk 100 99 1 99%% /\\n"'],
+    ['du', 'echo 9000000000000 total'],
     ...['mkdir', 'cp', 'mv', 'sync'].map((tool) => [tool, 'exit 1']),
   ];
   test.for(failures)('does not follow if %s prevents it from keeping a data set', async ([tool = '', script]) => {
     const node = await open({ ...situation('other', 7), [tool]: `#!/bin/sh\n${script}` });
-    node.act('monitor');
+    await node.act('monitor');
     expect([follows(node), node.read('score@b')]).toEqual([false, '-INFINITY']);
     expect(node.read('replication-db@b')).toMatch(/^broken: this server has other data than a/u);
   });
 
   test('follows even if it cannot keep the writes of a failover', async () => {
     const node = await open({ ...situation('old', 201), cp: '#!/bin/sh\nexit 1' });
-    expect(node.act('monitor').stderr).toContain('cannot keep the writes');
+    expect((await node.act('monitor')).stderr).toContain('cannot keep the writes');
     expect(follows(node)).toBe(true);
   });
 });
@@ -83,7 +88,7 @@ describe('the position of an append-only file', () => {
     const manifest = 'data/appendonlydir/appendonly.aof.manifest';
     const node = await open({ '127.0.0.1.INFO': info(restarted), 'data/systole-position': recorded, [manifest]: '' });
     utimesSync(join(node.work, manifest), rewrittenAt, rewrittenAt);
-    node.act('monitor');
+    await node.act('monitor');
     expect(node.read('db-position@b')).toBe(position);
   });
 });
@@ -104,7 +109,7 @@ describe('a replica that follows a primary', () => {
       'systole_db_REPL_INFO@cluster': `term=2 offset=100 in-sync=${members} ids=new`,
       '127.0.0.1.INFO': info({ ...replica, ...linked, ...fields }),
     });
-    node.act('monitor');
+    await node.act('monitor');
     expect([node.read('score@b'), node.read('replication-db@b')]).toEqual([score, expect.stringContaining(report)]);
   });
 });
@@ -122,9 +127,9 @@ test.for([
     'replication-db@a': 'catching-up',
     'systole_db_REPL_INFO@cluster': 'term=2 offset=100 in-sync=b ids=new',
     '127.0.0.1.INFO': info({ ...fields, slave0: `ip=a,port=6379,state=online,${state}` }),
-    '127.0.0.1.SETRANGE': 'echo 0',
+    '127.0.0.1.SETRANGE': '0',
   });
-  expect(node.act('monitor').status).toBe(8);
+  expect((await node.act('monitor')).status).toBe(8);
   expect(node.read('systole_db_REPL_INFO@cluster')).toContain(`in-sync=${members} `);
 });
 
@@ -134,43 +139,40 @@ test('the first promotion waits only for the servers that can start', async () =
     'systole_db_REPL_INFO@cluster': 'none',
     'db-position@a': '0 0 snapshot',
   });
-  expect(node.act('promote').stderr).toContain('waiting for all 3 servers');
+  expect((await node.act('promote')).stderr).toContain('waiting for all 3 servers');
   expect(node.read('commands')).not.toContain('NO ONE');
-  node.act('notify', { notify_type: 'post', notify_operation: 'start', expected_instances: '2' });
-  node.act('monitor');
+  await node.act('notify', { notify_type: 'post', notify_operation: 'start', expected_instances: '2' });
+  await node.act('monitor');
   expect(node.read('score@b')).toBe('100');
 });
 
 describe('a server that does not answer the agent', () => {
-  const full = 'echo "AUTH failed: ERR max number of clients reached" >&2; echo "Error: Broken pipe" >&2; exit 1';
-  const busy = 'echo BUSY Redis is busy running a script';
-  const hung = 'exit 124';
+  const full = '-ERR max number of clients reached';
+  const busy = '-BUSY Redis is busy running a script';
+  const hung = silent;
   const primary = { 'run/redis-db/promoted': '', 'systole_db_REPL_INFO@cluster': 'term=2 offset=9 in-sync=b ids=new' };
 
   test.for([
     [full, 191, 'has reached maxclients'],
-    ['echo "Error: Connection reset by peer" >&2; exit 1', 191, 'closes new connections'],
-    ['echo "AUTH failed: WRONGPASS" >&2; echo NOAUTH', 191, "rejects the agent's password"],
+    [closed, 191, 'closes new connections'],
+    ['-NOAUTH', 191, "rejects the agent's password"],
     [busy, 191, 'unavailable: Redis is busy'],
     [hung, 9, 'does not respond'],
-    ['echo "Could not connect to Redis: Connection refused" >&2; exit 1', 9, 'does not respond'],
   ] as const)('%s: the monitor of a primary returns %i', async ([script, status, cause]) => {
     const node = await open({ ...primary, '127.0.0.1.INFO': script });
-    expect(node.act('monitor')).toMatchObject({ status, stderr: expect.stringContaining(cause) });
+    expect(await node.act('monitor')).toMatchObject({ status, stderr: expect.stringContaining(cause) });
   });
 
   test('has failed as a primary that has been busy for too long, but not as a replica', async () => {
     const files = { '127.0.0.1.INFO': busy, 'run/redis-db/busy': '-60000' };
-    expect((await open({ ...files, ...primary })).act('monitor').status).toBe(9);
+    expect((await (await open({ ...files, ...primary })).act('monitor')).status).toBe(9);
     const node = await open(files);
-    expect([node.act('monitor').status, node.read('score@b')]).toEqual([190, '-INFINITY']);
+    expect([(await node.act('monitor')).status, node.read('score@b')]).toEqual([190, '-INFINITY']);
   });
 
   test('is busy if it computes while the query times out', async () => {
-    const untilComputed = `ticks() { awk '{ print $14 + $15 }' /proc/$SERVER/stat; }
-      kill -CONT $SERVER; before=$(ticks); until [ $(ticks) -gt $((before + 10)) ]; do sleep 0.05; done; kill -STOP $SERVER; ${hung}`;
-    const node = await open({ '127.0.0.1.INFO': untilComputed }, 'echo; while :; do :; done');
-    expect(node.act('monitor')).toMatchObject({ status: 190, stderr: expect.stringContaining('busy') });
+    const node = await open({ '127.0.0.1.INFO': computes }, 'echo; while :; do :; done');
+    expect(await node.act('monitor')).toMatchObject({ status: 190, stderr: expect.stringContaining('busy') });
   });
 
   test('still removes a replica that has lost its link from the record', async () => {
@@ -183,13 +185,13 @@ describe('a server that does not answer the agent', () => {
       'run/redis-db/in-sync.a': '-60000',
       'run/redis-db/in-sync.c': '-60000',
     });
-    node.act('monitor');
+    await node.act('monitor');
     expect(node.read('systole_db_REPL_INFO@cluster')).toBe('term=2 offset=9 in-sync=b,c ids=new,old');
   });
 
   test('leaves the record of another primary alone', async () => {
     const node = await open({ 'run/redis-db/promoted': '', '127.0.0.1.INFO': full });
-    expect(node.act('monitor').stderr).not.toContain('cannot update');
+    expect((await node.act('monitor')).stderr).not.toContain('cannot update');
     expect(node.read('systole_db_REPL_INFO@cluster')).toBe('term=2 offset=100 in-sync=a,b ids=new,old');
   });
 
@@ -200,18 +202,21 @@ describe('a server that does not answer the agent', () => {
     ['a hung server gracefully if it has the only current copy', hung, primary, 'SIGTERM'],
   ] as const)('the stop ends %s', async ([, script, files, signal]) => {
     const node = await open({ ...files, '127.0.0.1.INFO': script });
-    expect([node.act('stop').status, await node.signal()]).toEqual([0, signal]);
+    expect([(await node.act('stop')).status, await node.signal()]).toEqual([0, signal]);
   });
 
   test('the demotion does not restart a full server that is about to be stopped', async () => {
     const node = await open({ ...primary, '127.0.0.1.INFO': full });
-    expect([node.act('demote', { notify_stop_uname: 'a b' }).status, await node.signal()]).toEqual([0, 'SIGTERM']);
+    expect([(await node.act('demote', { notify_stop_uname: 'a b' })).status, await node.signal()]).toEqual([
+      0,
+      'SIGTERM',
+    ]);
     expect(node.read('run/redis-db/pid')).toBeUndefined();
   });
 
   test('the stop reports a shutdown that it had to abort', async () => {
     const node = await open({ '127.0.0.1.INFO': full }, ignoresTerm);
-    const { status, stderr } = node.act('stop', { timeout: '100' });
+    const { status, stderr } = await node.act('stop', { timeout: '100' });
     expect([status, stderr, await node.signal()]).toEqual([0, expect.stringContaining('was killed'), 'SIGKILL']);
   });
 });

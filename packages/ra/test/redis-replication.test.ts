@@ -11,8 +11,8 @@ const empty = { db0: 'keys=0,expires=0' };
 
 async function monitored(fields: object, files: Readonly<Record<string, string>> = {}): Promise<Node> {
   const server = { ...replica, master_replid: fullId('new'), master_repl_offset: 150, ...fields };
-  const node = await open({ '127.0.0.1.INFO': info(server), '127.0.0.1.SETRANGE': 'echo 0', ...files });
-  expect(node.act('monitor').stderr).not.toMatch(/cannot update|cannot write|rm:/u);
+  const node = await open({ '127.0.0.1.INFO': info(server), '127.0.0.1.SETRANGE': '0', ...files });
+  expect((await node.act('monitor')).stderr).not.toMatch(/cannot update|cannot write|rm:/u);
   return node;
 }
 
@@ -54,9 +54,9 @@ describe('without a primary', () => {
   test('a server that refuses to stop replicating has no position', async () => {
     const node = await open({
       '127.0.0.1.INFO': info({ ...replica, master_host: 'a' }),
-      '127.0.0.1.REPLICAOF': 'echo ERR',
+      '127.0.0.1.REPLICAOF': '-ERR',
     });
-    node.act('monitor');
+    await node.act('monitor');
     expect([node.read('db-position@b'), node.read('score@b')]).toEqual([undefined, undefined]);
   });
 

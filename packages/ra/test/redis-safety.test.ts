@@ -1,6 +1,8 @@
 /** When `ocf:systole:redis` lets a primary acknowledge writes, and when it refuses to stop a server. */
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { fullId, info, type Node, open, replica } from './redis-node.ts';
+import { exits, fullId, info, type Node, open, replica, silent } from './redis-node.ts';
 
 const record = 'systole_db_REPL_INFO@cluster';
 const members = (nodes: string) => ({ [record]: `term=2 offset=100 in-sync=${nodes} ids=new` });
@@ -12,13 +14,13 @@ describe('a primary', () => {
     open({
       'run/redis-db/promoted': '',
       '127.0.0.1.INFO': info({ role: 'master', master_replid: fullId('new'), master_repl_offset: 600, ...fields }),
-      '127.0.0.1.SETRANGE': 'echo 0',
+      '127.0.0.1.SETRANGE': '0',
       ...members('b,a'),
       ...files,
     });
   // The replica was in sync a moment ago, so max_lag has not passed.
   const awaiting = { 'run/redis-db/awaited': 'a', 'run/redis-db/in-sync.a': '9000000000000' };
-  const cutOff = { crm_attribute: '#!/bin/sh\ncase $* in *-G*) echo term=2 in-sync=b,a ids=new ;; *) exit 1 ;; esac' };
+  const cutOff = { 'cut-off': '' };
 
   test.for([
     ['needs its only replica', { slave0: streaming('a') }, {}, ['1']],
@@ -33,21 +35,57 @@ describe('a primary', () => {
     ['leaves a configured minimum alone', { slave0: streaming('a') }, { 'redis.conf': 'min-replicas-to-write 2' }, []],
   ] as const)('%s', async ([, fields, files, expected]) => {
     const node = await primary(fields, files);
-    expect([node.act('monitor').status, minimums(node)]).toEqual([8, expected]);
+    expect([(await node.act('monitor')).status, minimums(node)]).toEqual([8, expected]);
+  });
+
+  test('refuses writes while the record cannot be changed, and names a replica that has exceeded max_lag', async () => {
+    const behind = { slave0: 'ip=a,port=6379,state=online,offset=1,lag=0' };
+    const node = await primary(behind, { ...awaiting, ...cutOff, 'run/redis-db/in-sync.a': '-60000' });
+    await node.act('monitor');
+    expect(minimums(node)).toEqual(['1000']);
+    rmSync(join(node.work, 'cut-off'));
+    await node.act('monitor');
+    expect([minimums(node), node.read(record)]).toEqual([['1000', '0'], expect.stringContaining('in-sync=b ')]);
+  });
+
+  test('applies its minimum again after an interrupted change', async () => {
+    const node = await primary({}, { ...awaiting, '127.0.0.1.CONFIG': silent });
+    await node.act('monitor');
+    node.write('127.0.0.1.CONFIG', 'OK');
+    node.write('replication-db@a', 'catching-up');
+    node.write('127.0.0.1.INFO', info({ role: 'master', master_replid: fullId('new'), slave0: streaming('a') }));
+    await node.act('monitor');
+    expect(minimums(node)).toEqual(['1']);
+  });
+
+  test('completes a promotion that was interrupted before it was recorded', async () => {
+    const node = await primary({}, { [record]: 'term=1 offset=9 in-sync=a,b ids=old' });
+    expect((await node.act('promote')).status).toBe(0);
+    expect(node.read(record)).toBe('term=2 offset=600 in-sync=b ids=new,old');
+  });
+
+  test('asks a replica for its offset in a switchover, instead of waiting for its confirmation', async () => {
+    const own = info({ ...replica, master_replid: fullId('new'), master_repl_offset: 600 });
+    const node = await primary({ slave0: 'ip=a,port=6379,state=online,offset=1,lag=0' }, { 'a.INFO': own });
+    expect((await node.act('demote')).status).toBe(0);
+    expect(node.read(record)).toContain('in-sync=b,a ');
   });
 
   test('is degraded if it cannot be made to wait for its replica', async () => {
-    const node = await primary({ slave0: streaming('a') }, { '127.0.0.1.CONFIG': 'echo ERR unknown command' });
-    expect(node.act('monitor')).toMatchObject({ status: 191, stderr: expect.stringContaining('allow CONFIG SET') });
+    const node = await primary({ slave0: streaming('a') }, { '127.0.0.1.CONFIG': '-ERR unknown command' });
+    expect(await node.act('monitor')).toMatchObject({
+      status: 191,
+      stderr: expect.stringContaining('allow CONFIG SET'),
+    });
   });
 
   test('releases a replica before its planned stop, and needs it again afterwards', async () => {
     const node = await primary({ slave0: streaming('a') }, { ...awaiting, 'replication-db@a': 'in-sync' });
-    node.act('notify', { notify_type: 'pre', notify_operation: 'stop', notify_stop_uname: 'a' });
-    node.act('monitor');
+    await node.act('notify', { notify_type: 'pre', notify_operation: 'stop', notify_stop_uname: 'a' });
+    await node.act('monitor');
     expect([minimums(node), node.read(record)]).toEqual([['0'], expect.stringContaining('in-sync=b ')]);
-    node.act('notify', { notify_type: 'post', notify_operation: 'stop', notify_stop_uname: 'a' });
-    node.act('monitor');
+    await node.act('notify', { notify_type: 'post', notify_operation: 'stop', notify_stop_uname: 'a' });
+    await node.act('monitor');
     expect(minimums(node)).toEqual(['0', '1']);
   });
 
@@ -59,7 +97,7 @@ describe('a primary', () => {
       'run/redis-db/synchronized': '',
       'a.unclean': '',
     });
-    expect([node.act('promote').status, minimums(node)]).toEqual([0, ['0']]);
+    expect([(await node.act('promote')).status, minimums(node)]).toEqual([0, ['0']]);
   });
 });
 
@@ -68,10 +106,10 @@ describe('the stop of a server that cannot save', () => {
     const node = await open({
       'run/redis-db/synchronized': '',
       '127.0.0.1.INFO': info({ ...replica, ...fields }),
-      '127.0.0.1.SHUTDOWN': 'echo ERR Errors trying to SHUTDOWN. Check logs.',
+      '127.0.0.1.SHUTDOWN': '-ERR Errors trying to SHUTDOWN. Check logs.',
       ...files,
     });
-    const { status, stderr } = node.act('stop', { notify_stop_uname: stopping, timeout: '2000' });
+    const { status, stderr } = await node.act('stop', { notify_stop_uname: stopping, timeout: '2000' });
     return { node, status, stderr };
   };
 
@@ -88,7 +126,7 @@ describe('the stop of a server that cannot save', () => {
     const { node, status, stderr } = await stop(files, stopping, fields);
     expect([status, node.read('db-saved@b')]).toEqual([1, 'no']);
     expect(stderr).toContain('ocf-exit-reason:refused to stop: no other server has this data');
-    expect(node.act('monitor').status).toBe('aof_last_write_status' in fields ? 190 : 0);
+    expect((await node.act('monitor')).status).toBe('aof_last_write_status' in fields ? 190 : 0);
   });
 
   test.for([
@@ -106,13 +144,12 @@ describe('the stop of a server that cannot save', () => {
 test("the statistics of Redis 8 are not taken for databases' sizes", async () => {
   const fields = { ...replica, db0: 'expires=0,keys=3', db0_distrib_strings_sizes: '4=1', db12: 'keys=4' };
   const node = await open({ '127.0.0.1.INFO': info(fields) });
-  expect([node.act('monitor').status, node.read('db-position@b')]).toEqual([0, '0 7 snapshot']);
+  expect([(await node.act('monitor')).status, node.read('db-position@b')]).toEqual([0, '0 7 snapshot']);
 });
 
-test('a reply that breaks the parser does not fail the stop, or kill the server', async () => {
-  // The shell takes this for an invalid octal number, and exits.
-  const node = await open({ '127.0.0.1.INFO': info({ ...replica, db0: 'keys=08' }) });
-  expect([node.act('stop').status, await node.signal()]).toEqual([0, 'SIGTERM']);
+test('a reply that cannot be parsed does not fail the stop, or kill the server', async () => {
+  const node = await open({ '127.0.0.1.INFO': 'another format' });
+  expect([(await node.act('stop')).status, await node.signal()]).toEqual([0, 'SIGTERM']);
 });
 
 test.for([
@@ -121,7 +158,7 @@ test.for([
   ['is complete', { aof_enabled: 1 }, undefined, true],
 ] as const)('with the parameter appendonly, and a file that %s', async ([, fields, command, isConfigured]) => {
   const node = await open({ '127.0.0.1.INFO': info({ ...replica, ...fields }) });
-  for (const _ of [1, 2]) node.act('monitor', {}, { appendonly: 'true' });
+  for (const _ of [1, 2]) await node.act('monitor', {}, { appendonly: 'true' });
   expect(node.read('commands')?.match(/^CONFIG.*/mu)?.[0]).toBe(command);
   expect(node.read('redis.conf')?.match(/^appendonly yes$/gmu)?.length).toBe(isConfigured ? 1 : undefined);
 });
@@ -131,22 +168,24 @@ describe('after a failed write to the append-only file', () => {
     info({ ...replica, aof_enabled: 1, aof_last_write_status: 'ok', aof_last_bgrewrite_status: 'ok', ...fields });
   const files = {
     '127.0.0.1.INFO': aof({ aof_last_write_status: 'err' }),
-    '127.0.0.1.BGREWRITEAOF': 'echo Background append only file rewriting started',
-    '127.0.0.1.SHUTDOWN': 'kill $SERVER',
+    '127.0.0.1.BGREWRITEAOF': 'Background append only file rewriting started',
+    '127.0.0.1.SHUTDOWN': exits,
     'run/redis-db/synchronized': '',
     ...members('b'),
   };
   const orders = (node: Node) => node.read('commands')?.match(/BGREWRITEAOF|SHUTDOWN/gu) ?? [];
-  const monitor = (node: Node, fields: object) => {
+  const monitor = async (node: Node, fields: object) => {
     node.write('127.0.0.1.INFO', aof(fields));
-    return node.act('monitor').status;
+    return (await node.act('monitor')).status;
   };
 
   test('the server is degraded until one rewrite has succeeded', async () => {
     const node = await open(files);
-    expect([node.act('monitor').status, orders(node)]).toEqual([190, []]);
+    expect([(await node.act('monitor')).status, orders(node)]).toEqual([190, []]);
     const states = [{}, { aof_rewrite_in_progress: 1 }, { aof_last_bgrewrite_status: 'err' }, {}];
-    expect(states.map((fields) => monitor(node, fields))).toEqual([190, 190, 190, 0]);
+    const codes: number[] = [];
+    for (const fields of states) codes.push(await monitor(node, fields));
+    expect(codes).toEqual([190, 190, 190, 0]);
     expect(orders(node)).toEqual(['BGREWRITEAOF']);
   });
 
@@ -156,8 +195,8 @@ describe('after a failed write to the append-only file', () => {
     [{ aof_last_write_status: 'err' }, 1, []],
   ] as const)('the last copy stops only after a rewrite: %j', async ([fields, status, expected]) => {
     const node = await open(files);
-    node.act('monitor');
+    await node.act('monitor');
     node.write('127.0.0.1.INFO', aof(fields));
-    expect([node.act('stop').status, orders(node)]).toEqual([status, expected]);
+    expect([(await node.act('stop')).status, orders(node)]).toEqual([status, expected]);
   });
 });

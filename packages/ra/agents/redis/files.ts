@@ -1,0 +1,70 @@
+/** What the agent stores in Redis's data directory: the position of the append-only file, and data that replication would replace. */
+import type { Stats } from 'node:fs';
+import { readdir, stat, statfs } from 'node:fs/promises';
+import { byCodeUnit, ignoreCodes } from '@systole/kernel';
+import { fullDiskBytes, readOwnedFile } from '../../drivers/replication/instance.ts';
+import type { RedisData } from '../../src/replication/redis-position.ts';
+import type { Kept } from '../../src/replication/rejoin.ts';
+import type { Info } from './info.ts';
+import type { RedisServer } from './server.ts';
+
+export const statIfPresent = (path: string): Promise<Stats | undefined> =>
+  stat(path).catch(ignoreCodes('ENOENT', 'ENOTDIR', 'EACCES'));
+
+const positionFile = ({ settings }: RedisServer): string => `${settings.directory}/systole-position`;
+
+/** Redis 7 counts its first base file only after a restart. Earlier versions have one file, and no manifest. */
+const aofBytes = ({ aof }: Info, manifest: Stats | undefined): number => aof.bytes - (manifest ? aof.baseBytes : 0);
+
+/** Stores the position beside the append-only file, with that file's size, unless the file may lack data. */
+export async function storePosition(server: RedisServer, isDurable: boolean): Promise<void> {
+  const { info, instance, settings } = server;
+  if (info?.aof.isEnabled !== true) return;
+  const path = positionFile(server);
+  const text = `${info.lineage} ${info.offset} ${info.keys}\n${aofBytes(info, await statIfPresent(settings.manifest))}`;
+  if (!info.aof.isRewriting && !info.cannotSave && !info.isLoading && (await readOwnedFile(path))?.trim() !== text)
+    await instance.attempt(
+      `write ${path}`,
+      instance.runAsUser('sh', '-c', 'echo "$2" >"$1.new" && mv "$1.new" "$1"', 'sh', path, text),
+    );
+  if (isDurable && (await statIfPresent(path)))
+    await instance.attempt(`flush ${path}`, instance.run(['sync', '-d', path, settings.directory]));
+}
+
+/** The stored position, plus the bytes that the append-only file has gained since. A rewrite makes those unknown. */
+export async function storedPosition(server: RedisServer, info: Info): Promise<RedisData['stored']> {
+  const path = positionFile(server);
+  const text = info.aof.isEnabled ? await readOwnedFile(path) : undefined;
+  const [, lineage, offset, keys, bytes] = /^(\S+) (\d+) (\d+)\n(\d+)?/u.exec(text ?? '') ?? [];
+  if (lineage === undefined) return undefined;
+  const [manifest, stored] = await Promise.all([statIfPresent(server.settings.manifest), statIfPresent(path)]);
+  const isRewritten = (manifest?.mtimeMs ?? 0) > (stored?.mtimeMs ?? 0);
+  const appended = bytes === undefined || isRewritten ? 0 : Math.max(0, aofBytes(info, manifest) - Number(bytes));
+  return { lineage, offset: Number(offset) + appended, keys: Number(keys) };
+}
+
+/** Redis replaces its files instead of overwriting them, so hard links preserve them. Throws if they have not been kept. */
+export async function keepFiles({ instance, settings }: RedisServer, kind: Kept, primary: string): Promise<void> {
+  const { directory, snapshotFile, aofDirectory, aofFile } = settings;
+  const files: string[] = [];
+  for (const path of [snapshotFile, aofDirectory, aofFile]) if (await statIfPresent(path)) files.push(path);
+  if (files.length === 0) return;
+  // The primary's data must fit beside these files, and then be saved once more.
+  const { bavail, bsize } = await statfs(directory);
+  if (!(bavail * bsize > 2 * (await instance.sizeOf(files)) + fullDiskBytes))
+    throw new Error(`there is no room to keep it in ${directory}; free some space, or move its files away`);
+  const time = new Date().toISOString().replaceAll(/[-:]|\.\d+/gu, '');
+  const target = `${directory}/systole-${kind === 'writes' ? 'last-failover' : `kept-${time}`}`;
+  const script = 'rm -rf "$0.new" && mkdir "$0.new" && cp -al "$@" "$0.new" && rm -rf "$0" && mv "$0.new" "$0"';
+  await instance.runAsUser('sh', '-c', script, target, ...files);
+  await instance.run(['sync', '-d', directory]);
+  instance.call.log(`${primary} may lack some of this server's data, which is kept in ${target}`);
+}
+
+export async function reportKept({ instance, settings: { directory } }: RedisServer): Promise<void> {
+  const names = (await readdir(directory)).filter((name) => /^systole-kept-.*Z$/u.test(name)).toSorted(byCodeUnit);
+  await instance.reportKept(
+    `redis-kept-${instance.resource}`,
+    names.map((name) => `${directory}/${name}`),
+  );
+}

@@ -1,0 +1,110 @@
+/** The monitor of `ocf:systole:redis`. */
+import { exitCode } from '@systole/kernel';
+import { fullDisk } from '../../drivers/replication/instance.ts';
+import { withdraw } from '../../src/replication/actions.ts';
+import { standbysInSync, scores, type Steps, type View } from '../../src/replication/member.ts';
+import { tendPrimary, tendUnreadablePrimary } from '../../src/replication/primary.ts';
+import { tendStandby } from '../../src/replication/standby.ts';
+import type { AgentAnswer } from '../../src/resident.ts';
+import { enableAof, repairAof } from './aof.ts';
+import type { Reply } from './connection.ts';
+import { memberOf } from './driver.ts';
+import { reportKept } from './files.ts';
+import type { Info } from './info.ts';
+import { isInfo, isUnreadable, type RedisServer } from './server.ts';
+
+/** A rewrite of the append-only file that has failed is repeated after this time. */
+const rewritePauseMs = 60_000;
+
+/** A server keeps running while the cluster is unavailable. */
+function update<Result>({ instance }: RedisServer, steps: (view: View) => Steps<Result>): Promise<Result | undefined> {
+  const work = instance.cluster.view().then((view) => instance.perform(steps(view)));
+  return instance.attempt('update the replication state', work);
+}
+
+export async function tendReplica(server: RedisServer, info: Info): Promise<void> {
+  await server.instance.attempt('enable the append-only file', enableAof(server, info));
+  await update(server, (view) => tendStandby(memberOf(server), info, view));
+}
+
+/** A restart would not fix a changed password or a connection leak, and would hit all servers together. */
+async function unreadable(server: RedisServer, reply: Reply): Promise<AgentAnswer> {
+  const { instance } = server;
+  const { marks, cluster } = instance;
+  const [isPromoted, cause] = [marks.has('promoted'), await server.describe(reply)];
+  if (server.isHung(reply)) {
+    marks.set('hung', '');
+    return { code: isPromoted ? exitCode.failedPromoted : exitCode.generic, reason: cause };
+  }
+  if (isPromoted) await update(server, (view) => tendUnreadablePrimary(memberOf(server), view));
+  else {
+    await instance.perform(cluster.setScore(scores.never));
+    await instance.perform(cluster.report(`broken: ${cause}`));
+  }
+  const reason = marks.has('busy') ? `unavailable: ${cause}` : cause;
+  return { code: isPromoted ? exitCode.degradedPromoted : exitCode.degraded, reason };
+}
+
+const aofDamage = ({ instance, settings }: RedisServer): string | undefined =>
+  instance.marks.has('aof-damaged')
+    ? `the append-only file may be damaged after a write error, and has not been rewritten yet; that needs free space in ${settings.directory}`
+    : undefined;
+
+async function refusedWrite(server: RedisServer, reply: Reply): Promise<AgentAnswer> {
+  const { instance } = server;
+  if (isUnreadable(reply)) return await unreadable(server, reply);
+  const unavailable = (cause: string): AgentAnswer => ({
+    code: exitCode.degradedPromoted,
+    reason: `unavailable: ${cause}`,
+  });
+  if (reply.text.startsWith('NOREPLICAS'))
+    return unavailable('Redis refuses writes until a replica reconnects, or its node has been fenced');
+  // A replica would refuse them too, as when maxmemory is reached.
+  if (!reply.text.startsWith('MISCONF')) return unavailable(`Redis refuses writes: ${reply.text}`);
+  const reason = `Redis refuses writes: ${await server.saveFailure()}`;
+  const view = await instance.attempt('look for a replica', instance.cluster.view());
+  return view && standbysInSync(instance, view).length > 0
+    ? { code: exitCode.failedPromoted, reason }
+    : unavailable(reason);
+}
+
+async function monitorPrimary(server: RedisServer, info: Info): Promise<AgentAnswer> {
+  const { instance, settings } = server;
+  if (!instance.marks.has('promoted')) {
+    instance.marks.delete('synchronized');
+    return { code: exitCode.failedPromoted, reason: 'this replica was promoted outside the cluster' };
+  }
+  await instance.attempt('enable the append-only file', enableAof(server, info));
+  const state = await update(server, (view) => tendPrimary(memberOf(server), info, view));
+  // Redis treats this as a write, although it changes nothing.
+  const reply = await server.ask(['SETRANGE', 'systole:check', '0', '']);
+  if (reply.type !== 'answer') return await refusedWrite(server, reply);
+  const unguarded = `cannot stop writes in a split brain; allow CONFIG SET, or set min-replicas-to-write in ${settings.config}`;
+  const reason = aofDamage(server) ?? (state?.isGuarded === false ? unguarded : undefined);
+  return reason === undefined ? { code: exitCode.promoted } : { code: exitCode.degradedPromoted, reason };
+}
+
+export async function withdrawState(server: RedisServer): Promise<void> {
+  if (server.instance.cluster.isAvailable) await server.instance.perform(withdraw(memberOf(server)));
+}
+
+export async function monitor(server: RedisServer): Promise<AgentAnswer> {
+  const { instance, settings } = server;
+  const { marks, cluster } = instance;
+  if (instance.pid === undefined) {
+    if (!marks.has('pid')) return { code: exitCode.notRunning };
+    await withdrawState(server);
+    const reason = await fullDisk(settings.directory);
+    return { code: exitCode.notRunning, ...(reason !== undefined && { reason }) };
+  }
+  const info = await server.read();
+  if (!isInfo(info)) return await unreadable(server, info);
+  for (const mark of ['hung', 'busy']) marks.delete(mark);
+  if (cluster.isAvailable) await instance.attempt('report the kept data', reportKept(server));
+  await repairAof(server, info, rewritePauseMs);
+  if (info.isPrimary) return await monitorPrimary(server, info);
+  marks.delete('promoted');
+  await tendReplica(server, info);
+  const reason = aofDamage(server);
+  return reason === undefined ? { code: exitCode.ok } : { code: exitCode.degraded, reason };
+}

@@ -1,0 +1,54 @@
+/**
+ * Answers the tools that a replicated database's agent calls, for one of a two-node cluster's nodes. Its state is files in a directory:
+ * NAME@NODE for each attribute, NODE.unclean while a node awaits fencing, and `cut-off` while no change can be committed. The file `changes`
+ * lists the changes.
+ */
+import { appendFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { onTestFinished } from 'vitest';
+
+/** Returns the path of the socket. */
+export function fakeDaemon(work: string, self: string, nodes: readonly string[]): string {
+  const has = (name: string): boolean => existsSync(join(work, name));
+  const read = (name: string): string | undefined =>
+    has(name) ? readFileSync(join(work, name), 'utf8').trim() : undefined;
+
+  function answer([program, , ...args]: readonly string[]): readonly string[] | undefined {
+    if (program === 'corosync-quorumtool') return ['Flags: 2Node Quorate'];
+    if (program === 'crm_mon')
+      return nodes.map((node) => `<node name="${node}" pending="false" unclean="${has(`${node}.unclean`)}"/>`);
+    const after = (...options: readonly string[]) => args.find((_, index) => options.includes(args[index - 1] ?? ''));
+    const name = after('-n') ?? 'score';
+    const file = `${name}@${args.includes('-t') ? 'cluster' : self}`;
+    if (args.includes('-G')) return [read(file) ?? 'none'];
+    if (args.includes('-A'))
+      return nodes.map((node) => `name="${name}" host="${node}" value="${read(`${name}@${node}`) ?? ''}"`);
+    if (has('cut-off')) return undefined;
+    const value = after('-U', '-v');
+    appendFileSync(join(work, 'changes'), `${name}=${value ?? ''}\n`);
+    if (value === undefined) rmSync(join(work, file), { force: true });
+    else writeFileSync(join(work, file), value);
+    return [];
+  }
+
+  const path = join(work, `socket-${self}`);
+  const server = createServer((request, response) => {
+    void text(request).then((body) => {
+      const words: string[] = [];
+      for (let rest = body; rest !== '';) {
+        const start = rest.indexOf(':') + 1;
+        const end = start + Number(rest.slice(0, start - 1));
+        words.push(rest.slice(start, end));
+        rest = rest.slice(end + 1);
+      }
+      const lines = answer(words);
+      return response.end(
+        lines === undefined ? 'e no quorum\nx 1\n' : `${lines.map((line) => `o ${line}\n`).join('')}x 0\n`,
+      );
+    });
+  }).listen(path);
+  onTestFinished(() => void server.close());
+  return path;
+}

@@ -1,0 +1,127 @@
+/**
+ * The cluster, as a replicated database's agent sees it. The record is the cluster property `systole_NAME_REPL_INFO`. Announcements and
+ * reports are the transient node attributes `NAME-position` and `replication-NAME`.
+ */
+import { existsSync } from 'node:fs';
+import type { Cluster, Steps, View } from '../../src/replication/member.ts';
+import { type Announcement, formatAnnouncement, parseAnnouncement, parseRecord } from '../../src/replication/record.ts';
+import type { AgentCall } from '../../src/resident.ts';
+import { runTool, socketOf } from './daemon-tool.ts';
+import { awaiting } from './steps.ts';
+
+/** The exit code of a query for an attribute that no node has. */
+const noSuchAttribute = 105;
+
+export class ClusterTools implements Cluster {
+  readonly #call: AgentCall;
+  readonly #resource: string;
+  readonly #self: string;
+
+  constructor(call: AgentCall, resource: string, self: string) {
+    this.#call = call;
+    this.#resource = resource;
+    this.#self = self;
+  }
+
+  /** An agent must also be able to check and stop its server without a daemon. */
+  get isAvailable(): boolean {
+    return existsSync(socketOf(this.#call));
+  }
+
+  /** Returns the output, or undefined after it has logged a failure. */
+  async #run(argv: readonly string[], toleratedCode = 0): Promise<string | undefined> {
+    const { code, output, errors } = await runTool(this.#call, argv);
+    if (code === 0 || code === toleratedCode) return output.trim();
+    this.#call.log(`${argv[0]}: ${errors || `exit code ${code}`}`);
+    return undefined;
+  }
+
+  async #write(...argv: readonly string[]): Promise<boolean> {
+    return (await this.#run(argv)) !== undefined;
+  }
+
+  async #read(argv: readonly string[], toleratedCode?: number): Promise<string> {
+    const output = await this.#run(argv, toleratedCode);
+    if (output === undefined) throw new Error('cannot read the replication state from the cluster');
+    return output;
+  }
+
+  /** A transient attribute, by node. */
+  async values(name: string): Promise<ReadonlyMap<string, string>> {
+    const output = await this.#read(['attrd_updater', '-Q', '-A', '-n', name], noSuchAttribute);
+    return new Map(output.matchAll(/ host="(.*?)" value="(.+)"$/gmu).map(([, node = '', value = '']) => [node, value]));
+  }
+
+  setValue(name: string, value: string | undefined): Promise<boolean> {
+    return this.#write('attrd_updater', '-n', name, ...(value === undefined ? ['-D'] : ['-U', value]));
+  }
+
+  get #property(): readonly string[] {
+    return ['crm_attribute', '-t', 'crm_config', '-n', `systole_${this.#resource}_REPL_INFO`];
+  }
+
+  get #dataStatus(): readonly string[] {
+    return ['crm_attribute', '-N', this.#self, '-l', 'forever', '-n', `${this.#resource}-data-status`];
+  }
+
+  /** A primary is recorded before it announces itself, so the record is read last. */
+  async view(): Promise<View> {
+    const [positions, reports] = await Promise.all([
+      this.values(`${this.#resource}-position`),
+      this.values(`replication-${this.#resource}`),
+    ]);
+    const announcements = new Map<string, Announcement>();
+    for (const [node, text] of positions) {
+      const announcement = parseAnnouncement(text);
+      if (announcement !== undefined) announcements.set(node, announcement);
+    }
+    const record = parseRecord(await this.#read([...this.#property, '-G', '-q', '-d', 'none']));
+    return { record, announcements, reports };
+  }
+
+  read(): Steps<View> {
+    return awaiting(this.view());
+  }
+
+  writeRecord(text: string): Steps<boolean> {
+    return awaiting(this.#write(...this.#property, '-s', 'systole-replication', '-v', text));
+  }
+
+  announce(announcement: Announcement | undefined): Steps<boolean> {
+    return awaiting(this.setValue(`${this.#resource}-position`, announcement && formatAnnouncement(announcement)));
+  }
+
+  setScore(score: number | undefined): Steps<boolean> {
+    const change = score === undefined ? ['-D'] : ['-v', String(score).toUpperCase()];
+    const instance = this.#call.environment['OCF_RESOURCE_INSTANCE'] ?? this.#resource;
+    return awaiting(this.#write('crm_attribute', `--promotion=${instance}`, ...change));
+  }
+
+  report(state: string | undefined): Steps<boolean> {
+    return awaiting(this.setValue(`replication-${this.#resource}`, state));
+  }
+
+  *isForced(): Steps<boolean> {
+    return (yield* awaiting(this.#run([...this.#dataStatus, '-G', '-q', '-d', 'none']))) === 'FORCED';
+  }
+
+  clearForced(): Steps<boolean> {
+    return awaiting(this.#write(...this.#dataStatus, '-D'));
+  }
+
+  isBound(node: string): Steps<boolean> {
+    return awaiting(this.#isBound(node));
+  }
+
+  /** A member receives every change before it is acknowledged, and a node that has been fenced or has shut down runs nothing. */
+  async #isBound(node: string): Promise<boolean> {
+    const nodes = await this.#run(['crm_mon', '--output-as=xml', '--exclude=all', '--include=nodes']);
+    const element = nodes?.match(/<node [^>]*>/gu)?.find((one) => one.startsWith(`<node name="${node}"`)) ?? '';
+    if (element.includes('pending="false"') && element.includes('unclean="false"')) return true;
+    // The exit code only reports the quorum. Without an answer, assume the mode with fewer guarantees.
+    const { output } = await runTool(this.#call, ['corosync-quorumtool', '-s']);
+    if (output.trim() === '' || output.includes('2Node')) return false;
+    const policy = await this.#run('crm_attribute -t crm_config -n no-quorum-policy -G -q -d stop'.split(' '));
+    return policy !== undefined && policy !== 'ignore';
+  }
+}

@@ -1,0 +1,125 @@
+/**
+ * What the replication core needs from a node: its database server, the cluster, and a little state. The core performs no I/O itself, so
+ * the agents and the simulator run the same code.
+ */
+import type { Announcement, Guarantee, Position, ReplicationRecord } from './record.ts';
+import type { Kept, Relation } from './rejoin.ts';
+import type { Gate, Replica } from './standbys.ts';
+
+/** Each yielded function starts something, and calls `resume` when that is complete. The steps may be abandoned at any point. */
+export type Steps<Result = void> = Generator<(resume: () => void) => void, Result, void>;
+
+export interface Server {
+  readonly isPrimary: boolean;
+  readonly isLoading: boolean;
+  /** It is receiving a full copy. */
+  readonly isCopying: boolean;
+  readonly cannotSave: boolean;
+  /** The node that it is configured to replicate from. */
+  readonly upstream: string | undefined;
+  /** A `silent` link is established, but has not even carried a heartbeat for too long. */
+  readonly link: 'up' | 'silent' | 'down';
+  readonly lineage: string;
+  /** What it has written or received. */
+  readonly offset: number;
+  readonly replicas: readonly Replica[];
+}
+
+export interface Provenance {
+  readonly record: ReplicationRecord;
+  readonly isMember: boolean;
+  /** Whether the server has been a primary, or in sync with one, since it started. */
+  readonly isSynchronized: boolean;
+}
+
+/** One database's mechanics. A server always starts read-only and detached. A method throws if the server fails to obey. */
+export interface Driver {
+  readonly guarantee: Guarantee;
+  /** False if the operator has configured the gate. */
+  readonly managesGate: boolean;
+  /** The other methods refer to the latest observation. */
+  observe(): Steps<Server>;
+  position(provenance: Provenance): Steps<Position>;
+  /** Stores whatever `position` needs after a restart. */
+  checkpoint(isDurable: boolean): Steps;
+  /** Makes the server read-only, and stops its replication. It keeps what it has received. No write that is still waiting may succeed. */
+  detach(): Steps;
+  /** Applies what it has received, begins a new lineage, and accepts writes. */
+  promote(): Steps;
+  /** Holds back writes for at most this time. */
+  pauseWrites(limitMs: number): Steps;
+  resumeWrites(): Steps;
+  /** Returns false if the server refuses the setting. Afterwards, a standby that is not admitted can acknowledge nothing. */
+  setGate(gate: Gate): Steps<boolean>;
+  /** The offset of another server in this one's lineage, if it responds quickly. */
+  offsetOf(node: string): Steps<number | undefined>;
+  /** Also returns the primary's offset, or 0. */
+  compare(primary: string, provenance: Provenance): Steps<{ readonly relation: Relation; readonly offset: number }>;
+  /** Preserves the data. Returns the reason if it cannot. */
+  keep(kind: Kept, primary: string): Steps<string | undefined>;
+  follow(primary: string, rebuild: boolean): Steps;
+  /** For the operator: why the server cannot save its data, or cannot replicate. */
+  explain(problem: 'save' | 'link', primary: string): Steps<string>;
+}
+
+export interface View {
+  readonly record: ReplicationRecord;
+  readonly announcements: ReadonlyMap<string, Announcement>;
+  /** Each standby's replication state, as the status shows it. */
+  readonly reports: ReadonlyMap<string, string>;
+}
+
+/** A read throws if it fails. A write returns false, and may still take effect. Writes take effect in order. */
+export interface Cluster {
+  read(): Steps<View>;
+  writeRecord(text: string): Steps<boolean>;
+  announce(announcement: Announcement | undefined): Steps<boolean>;
+  /** Sets this node's promotion score. */
+  setScore(score: number | undefined): Steps<boolean>;
+  report(state: string | undefined): Steps<boolean>;
+  /** Whether an operator has forced this node's promotion. */
+  isForced(): Steps<boolean>;
+  clearForced(): Steps<boolean>;
+  /** Whether a node must obey this partition's record. In a split brain of two nodes, both sides can write one. */
+  isBound(node: string): Steps<boolean>;
+}
+
+/** Small values that last as long as the server's process. */
+export interface Marks {
+  get(name: string): string | undefined;
+  has(name: string): boolean;
+  set(name: string, value: string): unknown;
+  delete(name: string): unknown;
+  keys(): Iterable<string>;
+}
+
+export interface Member {
+  readonly self: string;
+  /** The ID of the primitive. */
+  readonly resource: string;
+  readonly maxLagMs: number;
+  /** Whether a synchronous primary must not continue alone. */
+  readonly isStrict: boolean;
+  /** The operation's meta attributes, with the lists of a notification. */
+  readonly meta: Readonly<Record<string, string>>;
+  readonly driver: Driver;
+  readonly cluster: Cluster;
+  readonly marks: Marks;
+  /** A monotonic time in milliseconds. */
+  readonly now: () => number;
+  readonly sleep: (ms: number) => Steps;
+  readonly log: (line: string) => void;
+}
+
+export const scores = { primary: 1000, standby: 100, never: -Infinity } as const;
+
+export const wordsOf = (text: string | undefined): readonly string[] => text?.match(/\S+/gu) ?? [];
+
+/** The other nodes that could be promoted now. */
+export const standbysInSync = ({ self }: Pick<Member, 'self'>, { reports }: View): readonly string[] =>
+  [...reports].filter(([node, state]) => node !== self && state === 'in-sync').map(([node]) => node);
+
+/** Sends a report only if it has changed. */
+export function* report({ self, cluster }: Member, { reports }: View, state: string | undefined): Steps {
+  if (reports.get(self) !== state) yield* cluster.report(state);
+}

@@ -1,0 +1,89 @@
+/** What the servers of a replicated database share through the cluster: the primary's record, and each server's position. */
+
+/**
+ * `synchronous`: a write is acknowledged once any one voter has received it. `asynchronous`: it is acknowledged immediately, but only
+ * while enough replicas respond.
+ */
+export type Guarantee = 'synchronous' | 'asynchronous';
+
+/** Only a primary writes it. It is durable, and survives the loss of any server. */
+export interface ReplicationRecord {
+  /** Each new lineage begins a term. 0 before the first promotion. */
+  readonly term: number;
+  /** The primary's offset when it wrote the record. */
+  readonly floor: number;
+  /** The primary, and then the standbys that are in sync. */
+  readonly members: readonly string[];
+  /** The standbys that may have acknowledged a write that no other standby has. Empty if replication is asynchronous. */
+  readonly voters: readonly string[];
+  /** The lineages of the recent terms, newest first. A lineage identifies one primary's sequence of writes. */
+  readonly history: readonly string[];
+}
+
+/** A later term beats any offset of an earlier one. */
+export interface Position {
+  readonly term: number;
+  readonly offset: number;
+  /**
+   * `memory`: the server has been running since it was last in sync, so it has everything that it ever received. `snapshot`: it has
+   * restarted, and may have lost writes. `aof`: the same, and the offset is an estimate.
+   */
+  readonly source: 'memory' | 'snapshot' | 'aof';
+}
+
+/** A standby announces its position only while it does not replicate, so that the position is final. */
+export type Announcement = Position | 'primary' | 'loading';
+
+/** Data from before this many terms counts as older than any other. */
+const termsMax = 8;
+
+/** Any other text is the record before the first promotion. */
+export function parseRecord(text: string): ReplicationRecord {
+  const field = (name: string): string => new RegExp(`(?:^| )${name}=(\\S*)`, 'u').exec(text)?.[1] ?? '';
+  const list = (name: string): readonly string[] => field(name).match(/[^,]+/gu) ?? [];
+  return {
+    term: Number(field('term')) || 0,
+    floor: Number(field('offset')) || 0,
+    members: list('in-sync'),
+    voters: list('voters'),
+    history: list('ids'),
+  };
+}
+
+export const formatRecord = ({ term, floor, members, voters, history }: ReplicationRecord): string =>
+  `term=${term} offset=${floor} in-sync=${members.join()} ids=${history.join()}${voters.length > 0 ? ` voters=${voters.join()}` : ''}`;
+
+/** 0 for data that no recent primary has written. */
+export function termOf({ term, history }: ReplicationRecord, lineage: string): number {
+  const age = history.indexOf(lineage);
+  return age === -1 ? 0 : term - age;
+}
+
+/** Returns `record` itself if nothing has changed. */
+export function nextRecord(
+  record: ReplicationRecord,
+  { lineage, offset }: { readonly lineage: string; readonly offset: number },
+  { members, voters }: Pick<ReplicationRecord, 'members' | 'voters'>,
+): ReplicationRecord {
+  if (members.length === 0 || new Set(members).size < members.length)
+    throw new Error(`invalid members of a replication record: ${members.join()}`);
+  if (record.history[0] !== lineage) {
+    const history = [lineage, ...record.history].slice(0, termsMax);
+    return { term: record.term + 1, floor: offset, members, voters, history };
+  }
+  const isSame = members.join() === record.members.join() && voters.join() === record.voters.join();
+  return isSame ? record : { ...record, floor: offset, members, voters };
+}
+
+export function parseAnnouncement(text: string): Announcement | undefined {
+  if (text === 'primary' || text === 'loading') return text;
+  const [, term, offset, source] = /^(\d+) (\d+) (memory|snapshot|aof)$/u.exec(text) ?? [];
+  return source === undefined
+    ? undefined
+    : { term: Number(term), offset: Number(offset), source: source as Position['source'] };
+}
+
+export const formatAnnouncement = (announcement: Announcement): string =>
+  typeof announcement === 'string'
+    ? announcement
+    : `${announcement.term} ${announcement.offset} ${announcement.source}`;

@@ -1,0 +1,172 @@
+/** The steps of a standby: it follows the primary if there is one, and otherwise takes part in the election. */
+import { type Objection, objectionTo } from './election.ts';
+import {
+  type Member,
+  type Provenance,
+  report,
+  scores,
+  type Server,
+  standbysInSync,
+  type Steps,
+  type View,
+  wordsOf,
+} from './member.ts';
+import { type Announcement, formatAnnouncement } from './record.ts';
+import { planRejoin } from './rejoin.ts';
+
+/** A new link is usually established within this time, so that the same operation can report it. */
+const linkWaitMs = 250;
+const linkPollMs = 25;
+
+const provenanceOf = ({ self, marks }: Member, { record }: View): Provenance => ({
+  record,
+  isMember: record.members.includes(self),
+  isSynchronized: marks.has('synchronized'),
+});
+
+/** A synchronous standby may have lost writes that it had acknowledged, until it has reached the offset in the mark `target`. */
+function noteLink({ marks }: Member, { link, offset }: Server): void {
+  const [, target = 0] = wordsOf(marks.get('target'));
+  if (link !== 'down' && offset >= Number(target)) marks.set('synchronized', '');
+}
+
+function* finalPosition(member: Member, server: Server, view: View): Steps<Announcement> {
+  const { driver, marks } = member;
+  if (server.isLoading) return 'loading';
+  noteLink(member, server);
+  if (marks.has('following') || server.upstream !== undefined || server.isPrimary) {
+    yield* driver.detach();
+    yield* driver.observe();
+    marks.delete('following');
+  }
+  return yield* driver.position(provenanceOf(member, view));
+}
+
+/** Stops replication, and announces the position. Returns a view that includes it. */
+export function* enterElection(member: Member, server: Server, view: View): Steps<View> {
+  const position = yield* finalPosition(member, server, view);
+  const announced = view.announcements.get(member.self);
+  if (announced !== undefined && formatAnnouncement(announced) === formatAnnouncement(position)) return view;
+  if (!(yield* member.cluster.announce(position))) throw new Error('cannot publish the replication position');
+  return yield* member.cluster.read();
+}
+
+export function objectionIn(member: Member, view: View, isForced: boolean): Objection | undefined {
+  const { self, driver, marks, meta } = member;
+  if (view.announcements.get(self) === 'loading') return { text: 'it is loading its data', awaits: 'election' };
+  const expected = Number(marks.get('expected') ?? meta['clone_max'] ?? 1);
+  return isForced ? undefined : objectionTo({ ...view, guarantee: driver.guarantee, expected }, self);
+}
+
+function describe(member: Member, view: View, { text, awaits }: Objection): string {
+  const override = `systole node attribute ${member.self} set ${member.resource}-data-status FORCED`;
+  if (awaits === 'election') return `catching-up: ${text}`;
+  if (awaits === 'servers')
+    return `catching-up: ${text}. If fewer nodes run the database, set clone-max. To use this server's data, run: ${override}`;
+  const [current] = standbysInSync(member, view);
+  return current === undefined
+    ? `broken: ${text}; if the newer data is permanently lost, run: ${override}`
+    : `broken: ${text}; ${current} has the current data`;
+}
+
+/** The score comes first, because a command that sees the report may move the primary immediately. */
+export function* vote(member: Member, view: View): Steps {
+  const isForced = yield* member.cluster.isForced();
+  const objection = objectionIn(member, view, isForced);
+  yield* member.cluster.setScore(objection ? scores.never : isForced ? scores.primary : scores.standby);
+  yield* report(member, view, objection ? describe(member, view, objection) : 'in-sync');
+}
+
+/** An operator's decision applies to one promotion. */
+export function* endForcedPromotion({ cluster }: Member): Steps {
+  if (yield* cluster.isForced()) yield* cluster.clearForced();
+}
+
+function* leaveElection({ self, cluster }: Member, view: View): Steps {
+  if (view.announcements.has(self) && !(yield* cluster.announce(undefined)))
+    throw new Error('cannot withdraw the replication position');
+}
+
+/** Begins to replicate, unless that would destroy what may be the only copy of some data. Returns the report in that case. */
+function* rejoin(member: Member, view: View, primary: string): Steps<string | undefined> {
+  const { driver, marks } = member;
+  const provenance = provenanceOf(member, view);
+  const { relation, offset } = yield* driver.compare(primary, provenance);
+  const plan = planRejoin(driver.guarantee, relation, (yield* driver.position(provenance)).term);
+  if (plan === undefined) return `catching-up: waiting for ${primary} to accept this replica`;
+  if (plan.keep !== undefined && !marks.has('kept')) {
+    const failure = yield* driver.keep(plan.keep, primary);
+    if (failure !== undefined && plan.keep === 'dataset')
+      return `broken: this server has other data than ${primary}, and ${failure}`;
+    if (failure !== undefined) member.log(`cannot keep the writes that ${primary} may lack: ${failure}`);
+    marks.set('kept', '');
+  }
+  yield* leaveElection(member, view);
+  if (driver.guarantee === 'synchronous') {
+    if (plan.rebuild) marks.delete('synchronized');
+    marks.delete('following');
+    marks.set('target', `${view.record.term} ${offset}`);
+  }
+  yield* driver.follow(primary, plan.rebuild);
+  marks.set('following', String(member.now()));
+  return undefined;
+}
+
+function* awaitLink({ driver, now, sleep }: Member): Steps<Server> {
+  for (const end = now() + linkWaitMs; ; yield* sleep(linkPollMs)) {
+    const server = yield* driver.observe();
+    if (server.link !== 'down' || now() >= end) return server;
+  }
+}
+
+/** The mark `following` has the time at which the link was last working, or was first tried. */
+function* describeLink({ driver, marks, now, maxLagMs }: Member, server: Server, primary: string): Steps<string> {
+  if (server.cannotSave) return `broken: ${yield* driver.explain('save', primary)}`;
+  if (server.isCopying || server.isLoading) return `catching-up: copying the data from ${primary}`;
+  const lagS = Math.floor((now() - Number(marks.get('following'))) / 1000);
+  if (lagS * 1000 <= maxLagMs) return `catching-up: synchronizing with ${primary}`;
+  // The lag is rounded, because each change is replicated.
+  return `broken lag=${lagS - (lagS % (lagS < 60 ? 10 : 60))}s: ${yield* driver.explain('link', primary)}`;
+}
+
+function isFollowing({ marks }: Member, server: Server, { record }: View, primary: string): boolean {
+  const [term = record.term] = wordsOf(marks.get('target'));
+  return server.upstream === primary && marks.has('following') && Number(term) === record.term;
+}
+
+function* follow(member: Member, observed: Server, view: View, primary: string): Steps<Server> {
+  const { self, driver, cluster, marks } = member;
+  let server = observed;
+  if (server.isLoading || isFollowing(member, server, view, primary)) yield* leaveElection(member, view);
+  else {
+    const refusal = yield* rejoin(member, view, primary);
+    if (refusal !== undefined) {
+      yield* cluster.setScore(scores.never);
+      yield* report(member, view, refusal);
+      return server;
+    }
+    server = yield* awaitLink(member);
+  }
+  yield* endForcedPromotion(member);
+  noteLink(member, server);
+  if (server.link !== 'down') {
+    marks.delete('kept');
+    yield* driver.checkpoint(false);
+  }
+  if (server.isCopying || server.isLoading || server.link === 'up') marks.set('following', String(member.now()));
+  const isEligible =
+    view.record.members.includes(self) && marks.has('synchronized') && !server.isLoading && !server.cannotSave;
+  yield* cluster.setScore(isEligible ? scores.standby : scores.never);
+  const isInSync = isEligible && server.link !== 'down';
+  yield* report(member, view, isInSync ? 'in-sync' : yield* describeLink(member, server, primary));
+  return server;
+}
+
+/** Returns the latest observation. A server finishes loading its own data before it follows a primary. */
+export function* tendStandby(member: Member, server: Server, view: View): Steps<Server> {
+  const [primary] = view.announcements.entries().find(([node, one]) => node !== member.self && one === 'primary') ?? [];
+  if (primary !== undefined && (!server.isLoading || member.marks.has('following')))
+    return yield* follow(member, server, view, primary);
+  yield* vote(member, yield* enterElection(member, server, view));
+  return { ...server, link: 'down' };
+}

@@ -1,0 +1,93 @@
+/** Examples of the replication core's decisions. */
+import { expect, test } from 'vitest';
+import { objectionTo } from '../../src/replication/election.ts';
+import { type Guarantee, parseAnnouncement, parseRecord } from '../../src/replication/record.ts';
+import { redisPosition, redisRelation } from '../../src/replication/redis-position.ts';
+import { planRejoin } from '../../src/replication/rejoin.ts';
+
+function eligible(guarantee: Guarantee, members: string, voters: string, servers: string): string {
+  const fields = `term=5 offset=100 in-sync=${members.replaceAll(' ', ',')} voters=${voters.replaceAll(' ', ',')}`;
+  const record = parseRecord(members === '' ? 'none' : fields);
+  const announcements = new Map(
+    servers.split(', ').map((line) => [line.slice(0, 1), parseAnnouncement(line.slice(2)) ?? 'primary'] as const),
+  );
+  return [...announcements.keys()]
+    .filter((node) => objectionTo({ guarantee, record, announcements, expected: 3 }, node) === undefined)
+    .join(' ');
+}
+
+/** `servers` are separated by commas. The record has term 5 and offset 100, and there are three instances. */
+test.each([
+  ['the highest offset', 'a b c', 'b 5 200 memory, c 5 201 memory', 'c'],
+  ['any of equal replicas', 'a b c', 'b 5 200 memory, c 5 200 memory', 'b c'],
+  ['the later term, whatever its offset', 'a b c', 'b 4 900 memory, c 5 200 memory', 'c'],
+  ['no stale replica', 'a', 'b 5 50 memory, c 0 0 snapshot', ''],
+  ['a replica that has only just caught up', 'a b', 'b 5 200 memory, c 5 201 memory', 'c'],
+  ['no replica that has restarted, while the primary is missing', 'a b', 'b 5 200 snapshot', ''],
+  ['a replica, not a primary that has restarted empty', 'a b', 'a 0 0 snapshot, b 5 200 memory', 'b'],
+  ['a replica, not a primary whose log may lack its end', 'a b', 'a 5 200 aof, b 5 200 memory', 'b'],
+  ['neither an empty primary nor a stale replica', 'a', 'a 0 0 snapshot, b 5 50 memory, c 0 0 snapshot', ''],
+  ['no primary with old data, while a replica is missing', 'a', 'a 5 20 snapshot, b 0 0 snapshot', ''],
+  ['a primary with old data, if there is none newer', 'a', 'a 5 20 snapshot, b 0 0 snapshot, c 4 9 snapshot', 'a'],
+  ['a lone primary that has kept its data', 'a', 'a 5 100 aof', 'a'],
+  ['no restarted server, while another is loading', 'a', 'a 5 100 aof, b loading', ''],
+  ['the newest snapshot after a cold start', 'a b c', 'a 5 110 snapshot, b 5 130 snapshot, c 0 0 snapshot', 'b'],
+  ["the primary's log after a cold start", 'a b c', 'a 5 130 aof, b 5 130 aof, c 5 120 aof', 'a'],
+  ["a replica's log, if the primary's is shorter", 'a b c', 'a 5 110 aof, b 5 130 aof, c 5 120 aof', 'b'],
+  ["the primary's log, if it was ahead of a replica that left", 'a', 'a 5 100 aof, b 5 114 aof, c 5 9 aof', 'a'],
+  ['neither a restored primary nor a replica that left', 'a', 'a 5 50 aof, b 5 90 aof, c 5 9 aof', ''],
+  ['the server that has data at the first start', '', 'a 0 0 snapshot, b 0 7 snapshot, c 0 0 snapshot', 'b'],
+  ['no empty server at the first start, while another is missing', '', 'b 0 0 snapshot, c 0 0 snapshot', ''],
+  ['no server with data at the first start, while another is missing', '', 'a 0 7 snapshot, b 0 0 snapshot', ''],
+])('the asynchronous election chooses %s', (_name, members, servers, expected) => {
+  expect(eligible('asynchronous', members, '', servers)).toBe(expected);
+});
+
+test.each([
+  ['the newest voter', 'a b c', 'b c', 'b 5 200 memory, c 5 201 memory', 'c'],
+  ['nobody while a voter is missing', 'a b c', 'b c', 'b 5 200 memory', ''],
+  ['nobody while a voter that is not in sync is missing', 'a b', 'b c', 'b 5 200 memory', ''],
+  ['the only voter', 'a b', 'b', 'b 5 200 memory', 'b'],
+  ['no voter of a primary that was alone', 'a', 'b', 'b 5 200 memory', ''],
+  ['nobody if a voter has restarted, and the primary is missing', 'a b c', 'b c', 'b 5 200 memory, c 5 9 snapshot', ''],
+  ['the newest if all have answered', 'a b c', 'b c', 'a 5 9 snapshot, b 5 200 memory, c 5 9 snapshot', 'b'],
+  ['a standby that has all of a demoted primary', 'a b', 'b c', 'a 5 200 memory, b 5 200 memory', 'a b'],
+  ['no primary that has lost recorded writes', 'a', '', 'a 5 20 snapshot, b 5 9 memory, c 5 9 memory', ''],
+])('the synchronous election chooses %s', (_name, members, voters, servers, expected) => {
+  expect(eligible('synchronous', members, voters, servers)).toBe(expected);
+});
+
+/** The primary's ID is `new`. It took over from `old` after offset 200. */
+test.each([
+  ['no data', 'other 0 0 snapshot', 0, 'replace'],
+  ['data that this primary wrote', 'new 5 900 aof', 1, 'replace'],
+  ['data from before the failover', 'old 4 200 memory', 1, 'replace'],
+  ['writes that the primary never received', 'old 4 201 memory', 1, 'writes'],
+  ['an append-only file that may be ahead of its recorded offset', 'old 4 100 aof', 1, 'writes'],
+  ['data of an earlier primary', 'older 3 100 snapshot', 1, 'writes'],
+  ['data from before the cluster', 'other 0 7 snapshot', 1, 'dataset'],
+])('before it follows a primary, a Redis server judges %s', (_name, position, keys, verdict) => {
+  const [id = '', term, offset, source] = position.split(' ');
+  const own = { lineage: id, offset: Number(offset), keys };
+  const data = source === 'aof' ? { ...own, lineage: 'fresh', stored: own } : { ...own, stored: undefined };
+  const provenance = {
+    record: parseRecord('term=5 ids=new,old,older'),
+    isMember: false,
+    isSynchronized: source === 'memory',
+  };
+  expect(redisPosition(data, provenance)).toMatchObject({ term: Number(term), source });
+  const judge = (primary?: Parameters<typeof redisRelation>[2]): string =>
+    planRejoin('asynchronous', redisRelation(data, provenance, primary), Number(term))?.keep ?? 'replace';
+  expect(judge({ lineage: 'new', previous: 'old', previousEnd: 201 })).toBe(verdict);
+  // Nothing is proven to be on a primary that does not respond.
+  expect(judge() === 'replace').toBe(keys === 0);
+});
+
+test.each([
+  ['contained', { keep: undefined, rebuild: false }],
+  ['expired', { keep: undefined, rebuild: true }],
+  ['diverged', { keep: 'dataset', rebuild: true }],
+  ['unknown', undefined],
+] as const)('a synchronous server whose data is %s', (relation, plan) => {
+  expect(planRejoin('synchronous', relation, 4)).toEqual(plan);
+});
