@@ -71,6 +71,7 @@ describe('the seeds of the gate', () => {
     'deploys',
     'rolls',
     'volumes',
+    'databases',
     'fast-failover',
     'watchdog-faults',
   ]);

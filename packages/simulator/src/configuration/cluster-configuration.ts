@@ -10,6 +10,7 @@ import {
   withDefaultSelfHealing,
 } from '@systole/cib';
 import { withVolume } from '@systole/services/volume/definition';
+import { databaseIds, databaseMonitorMs } from '../plan/databases.ts';
 import { remoteMachines } from '../plan/machine-numbers.ts';
 import { creatorOf } from '../plan/services.ts';
 import type { ClusterSettings, FenceDelay, ResourceSettings } from '../plan/settings.ts';
@@ -141,6 +142,28 @@ function withAddress(whole: Resource, { id, members, ip }: ResourceSettings): Re
         }
       : one,
   );
+}
+
+/** Gives the database the agent, notifications and operations of the Redis recipe, whichever server is modelled. */
+function asDatabase(whole: Resource, { database }: ClusterSettings): Resource {
+  if (database === undefined || whole.id !== databaseIds.clone) return whole;
+  const notified = { ...whole, meta: [...whole.meta, ...attributeSets(`${whole.id}-notified`, { notify: 'true' })] };
+  return withPrimitives(notified, (one) => {
+    const operation = (name: string, interval = '0') => ({
+      id: `${one.id}-${name}-${interval}`,
+      name,
+      interval,
+      timeout: '30s',
+      parameters: [],
+      meta: [],
+    });
+    const list = [
+      ...['start', 'stop', 'promote', 'demote', 'notify'].map((name) => operation(name)),
+      operation('monitor', '3s'),
+      { ...operation('monitor', `${databaseMonitorMs}ms`), role: 'Promoted' as const },
+    ];
+    return { ...one, agent: { class: 'ocf', provider: 'systole', type: 'redis' }, operations: { list } };
+  });
 }
 
 /** Sets the timeout of all operations that change the state of the resource. */
@@ -304,7 +327,13 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
       ...remoteNames.map(remoteNode),
       ...handWritten.map((one, index) =>
         withTimeout(
-          withAddress(resource(one, fenceDelay === 'priority' && index === 0 ? 10 : 0, settings.selfHealing), one),
+          withAddress(
+            asDatabase(
+              resource(one, fenceDelay === 'priority' && index === 0 ? 10 : 0, settings.selfHealing),
+              settings,
+            ),
+            one,
+          ),
           one.timeoutMs,
         ),
       ),

@@ -60,6 +60,7 @@ import { clientsAreTickled } from './resources/s120-connections.ts';
 import { refusedStopsKeepServing } from './resources/s125-refused-stops.ts';
 import { clientsAreServed } from './resources/s75-clients.ts';
 import { restartsRoll } from './resources/s85-rolling-restarts.ts';
+import { boundedLoss } from './resources/s140-databases.ts';
 import { volumeLaws } from './resources/s88-volumes.ts';
 import { clientProbeLaws } from './resources/s95-client-probes.ts';
 import { outageBudgets } from './resources/s97-outage-budget.ts';
@@ -157,5 +158,6 @@ const lawsFor = (settings: ClusterSettings, engine: Engine): readonly Law[] => [
     ? [acceptsNewestTerm(), stopsWhenOrdered(), sparesReachable(), staysOnItsNode()]
     : []),
   ...(settings.volume === undefined ? [] : volumeLaws(settings.strictVolume === true)),
+  ...(settings.database === undefined ? [] : [boundedLoss(settings.database)]),
   ...(settings.locks === true ? [locksAreShared()] : []),
 ];

@@ -188,6 +188,7 @@ export type Fault =
   /** The disk of its volume stops responding, until this time is over or the machine is reset. */
   | { readonly kind: 'volumeDiskHang'; readonly node: number; readonly forMs: number }
   | VolumeRollback
+  | DatabaseFault
   | { readonly kind: 'serviceDies'; readonly resource: string }
   | { readonly kind: 'fence'; readonly fault: FenceFault; readonly forMs: number }
   /** All traffic is blocked between a remote node, given by its machine number, and these members. */
@@ -209,6 +210,14 @@ export const operatorFault = (command: OperatorCommand): Fault => ({ kind: 'oper
 /** A fault of a single node. A partition separates it from all others. */
 export const nodeFault = (kind: Exclude<AimedFault['action'], 'move'>, node: number, forMs: number): Fault =>
   kind === 'partition' ? { kind, side: [node], forMs } : { kind, node, forMs };
+
+/** The database server of a node exits, stops responding, cannot reach the other servers, or receives no writes although it responds. */
+export interface DatabaseFault {
+  readonly kind: 'database';
+  readonly what: 'killed' | 'frozen' | 'disconnected' | 'lagging';
+  readonly node: number;
+  readonly forMs: number;
+}
 
 /** A one-line description for a transcript or scenario. */
 export function describeFault(fault: Fault): string {

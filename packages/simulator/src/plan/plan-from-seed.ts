@@ -42,6 +42,7 @@ import {
 } from './settings.ts';
 import { adaptedTo, situationFor, withSituation } from './situations.ts';
 import type { PlanLimits } from './variations.ts';
+import { databasePlan } from './databases.ts';
 import { volumePlan } from './volumes.ts';
 import { watchdogFaultPlan } from './watchdog-faults.ts';
 import { withUnconditionalWitness } from './witness-faults.ts';
@@ -65,6 +66,7 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
   if (limits.hasHealthChecks === true) return failingChecksPlan(seed);
   if (limits.hasDeploys === true) return deployPlan(seed);
   if (limits.hasRolls === true) return withDefaultGraceShare(rollingRestartPlan(seed));
+  if (limits.hasDatabase === true) return databasePlan(seed);
   if (limits.hasVolume === true) return volumePlan(seed);
   if (limits.hasFastFailover === true) return withDefaultGraceShare(fastFailoverPlan(seed));
   if (limits.hasClients === true) return clientProbePlan(seed);

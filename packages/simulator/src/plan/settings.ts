@@ -119,6 +119,8 @@ export interface ClusterSettings {
   readonly locks?: boolean;
   /** The resource `wiki` has data: on a replicated volume, or at first only in a directory on the first node. */
   readonly volume?: VolumeStart;
+  /** The promotable clone `store` is a replicated database. */
+  readonly database?: 'synchronous' | 'asynchronous';
   /** The volume has a network of its own, which a partition of the cluster does not affect. */
   readonly replicationNetwork?: boolean;
   /** The volume requires two copies. */

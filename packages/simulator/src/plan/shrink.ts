@@ -37,7 +37,12 @@ export function shrink(plan: FaultPlan, fails: Fails, { runsMax, isLate }: Shrin
     const isWhole = resources.every(
       (each) => !best.settings.resources.some((one) => !resources.includes(one) && dependsOn(each, one.id)),
     );
-    if (!isWhole || (best.settings.volume !== undefined && resource.id === volumeIds.name)) continue;
+    if (
+      !isWhole ||
+      best.settings.database !== undefined ||
+      (best.settings.volume !== undefined && resource.id === volumeIds.name)
+    )
+      continue;
     if (resources.length > 0) keep({ ...best, settings: { ...best.settings, resources } });
   }
   if (best.settings.links > 1) keep({ ...best, settings: { ...best.settings, links: 1 } });

@@ -58,6 +58,7 @@ export const variations = [
     limit: 'hasServices',
     text: 'service commands, rolls, a volume and clients meet, with --needs and hand-written constraints',
   },
+  { flag: 'databases', limit: 'hasDatabase', text: 'a client writes to a replicated database' },
   { flag: 'volumes', limit: 'hasVolume', text: 'a service writes to a replicated volume' },
   {
     flag: 'fast-failover',
@@ -87,7 +88,7 @@ export const variations = [
 
 /**
  * Each variation is enabled by its `limit`. `careless` excludes all other variations. The plans of `power-faults`,
- * `quorum-changes`, `reboots`, `self-healing`, `health-checks`, `hot-standby`, `clients`, `deploys`, `rolls`, `volumes`, `fast-failover`, `watchdog-faults` and `failovers`
+ * `quorum-changes`, `reboots`, `self-healing`, `health-checks`, `hot-standby`, `clients`, `deploys`, `rolls`, `volumes`, `databases`, `fast-failover`, `watchdog-faults` and `failovers`
  * ignore all other limits, and those of `services` all but `grace` and `alerts`. `copies` and `devices` need several
  * nodes, and `situations` a cluster of a fixed size.
  */
@@ -119,6 +120,7 @@ const otherShares: Readonly<Partial<Record<(typeof variations)[number]['flag'], 
   deploys: 0,
   rolls: 0,
   volumes: 0,
+  databases: 0,
   'fast-failover': 0,
   services: 0,
   'watchdog-faults': 0,

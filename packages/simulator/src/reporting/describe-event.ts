@@ -73,6 +73,8 @@ function describeEvent(event: WorldEvent, world: DescribedWorld): string | undef
       return `connection: accepts term ${event.term}`;
     case 'connection':
       return `  the connection ${event.connection} is ${event.what}`;
+    case 'writesLost':
+      return `  the database has lost the writes of ${event.lostMs} ms`;
     case 'drbd':
       return `  drbd: ${event.text}`;
     case 'written':

@@ -18,6 +18,7 @@ import type { Operator } from '../operators/operator.ts';
 import type { Fault } from '../plan/fault.ts';
 import type { QuorumDevice } from './quorum-device/quorum-device.ts';
 import type { Services } from './services/services.ts';
+import type { Databases } from './databases/databases.ts';
 import type { Volumes } from './volumes/volumes.ts';
 
 /** Longer than any run. */
@@ -36,6 +37,7 @@ export interface FaultyParts {
   readonly services: Services;
   readonly agents: Agents;
   readonly replicas: Replicas;
+  readonly databases: Databases | undefined;
   readonly volumes: Volumes | undefined;
   readonly fence: FenceDevices;
   readonly operator: Operator;
@@ -247,6 +249,9 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
     case 'replication':
       parts.replicas.add(fault);
       later(fault.forMs, () => parts.replicas.remove(fault));
+      break;
+    case 'database':
+      parts.databases?.inject(fault);
       break;
     case 'volumeLink':
       parts.volumes?.cutLink(fault.forMs);

@@ -2,13 +2,14 @@
 import type { StartProcess } from '@systole/kernel';
 import { between, share } from '../determinism/random-choices.ts';
 import { isFileSystem } from '../plan/settings.ts';
+import type { Databases } from './databases/databases.ts';
 import { fenceDescription, type FenceDevices, parseFenceInput } from './fencing/fence-devices.ts';
 import type { FenceDisks } from './fencing/fence-disks.ts';
 import { type HealthChecks, isHealthCheck } from './health-checks.ts';
 import type { LockKernels } from './locks/lock-kernels.ts';
 import type { Machine, Program, Programs, RunningProcess } from './machines/machine.ts';
 import { isCopy, isRemoteMachine } from './machines/machine-names.ts';
-import { agentDescription, type Agents, isVolumeAgent } from './services/agents.ts';
+import { agentDescription, type Agents, isDatabaseAgent, isVolumeAgent } from './services/agents.ts';
 import { isAlertMessage } from './services/alert-messages.ts';
 import { definitionIn } from './services/definitions.ts';
 import { volumeDescription, type Volumes } from './volumes/volumes.ts';
@@ -20,6 +21,7 @@ export interface ProgramParts {
   readonly fence: FenceDevices;
   readonly fenceDisks: FenceDisks | undefined;
   readonly locks: LockKernels | undefined;
+  readonly databases: Databases | undefined;
   readonly volumes: Volumes | undefined;
 }
 
@@ -27,6 +29,8 @@ export function programsWith(parts: ProgramParts): Programs {
   return (machine, effect) => {
     if (isVolumeAgent(effect) && parts.volumes !== undefined)
       return effect.argv[1] === 'meta-data' ? volumeMetadata : parts.volumes.program(machine, effect);
+    if (isDatabaseAgent(effect) && effect.argv[1] !== 'meta-data' && parts.databases !== undefined)
+      return parts.databases.program(machine, effect);
     if (effect.id.startsWith('admission/')) return admissionMetadata(effect);
     if (isHealthCheck(effect)) return parts.checks.program(machine.id, effect);
     if (isAlertMessage(effect)) return messenger(machine, effect, parts);

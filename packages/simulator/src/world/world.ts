@@ -58,6 +58,7 @@ import { Hints } from './services/hints.ts';
 import { Hypervisors } from './services/hypervisors.ts';
 import { Replicas } from './services/replicas.ts';
 import { firstNameOf, type Service, Services } from './services/services.ts';
+import { Databases } from './databases/databases.ts';
 import type { VolumeRules } from './volumes/volume-rules.ts';
 import { Volumes } from './volumes/volumes.ts';
 
@@ -261,12 +262,24 @@ export class World {
         isOpen: (from, to) => settings.replicationNetwork === true || network.isOpen(from, to, settings.links),
         see,
       });
+    const databases: Databases | undefined =
+      settings.database &&
+      new Databases({
+        seed,
+        settings,
+        events,
+        services,
+        daemons,
+        machines: () => machines,
+        isOpen: (from, to) => network.isOpen(from, to, settings.links),
+        see,
+      });
     const machines = new MachineControl({
       seed,
       ids: [...ids, ...outsideMachines(settings)],
       spares: ids.slice(foundersOf(settings)),
       events,
-      programs: programsWith({ seed, agents, checks, fence, fenceDisks, locks, volumes }),
+      programs: programsWith({ seed, agents, checks, fence, fenceDisks, locks, volumes, databases }),
       services,
       see,
       network,
@@ -277,6 +290,7 @@ export class World {
         remotes.end(machine, 'power');
         daemons.end(machine, why);
         volumes?.poweredOff(machine.id);
+        databases?.poweredOff(machine.id);
         // Remote and guest nodes run neither Corosync nor the lock manager.
         if (!isRemoteMachine(machine.id)) daemons.poweredOff(machine);
       },
@@ -310,6 +324,7 @@ export class World {
       agents,
       replicas,
       volumes,
+      databases,
       fence,
       operator,
       device,
@@ -333,6 +348,10 @@ export class World {
   get machines(): readonly Machine[] {
     const { machines, operator } = this.#parts;
     return machines.all.filter(({ id }) => operator.roster.members.has(id));
+  }
+
+  get databases(): Databases | undefined {
+    return this.#parts.databases;
   }
 
   get volumes(): Volumes | undefined {
@@ -538,6 +557,7 @@ export class World {
     agents.heal();
     this.#parts.replicas.heal();
     this.volumes?.heal();
+    this.databases?.heal();
     fence.heal();
     fenceDisks?.heal();
     machines.heal();

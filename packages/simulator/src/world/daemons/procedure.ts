@@ -2,6 +2,7 @@
 import type { Answer } from '@systole/crm';
 import type { NodeRequest } from '@systole/node';
 import type { EventQueue } from '../../determinism/event-queue.ts';
+import type { Machine } from '../machines/machine.ts';
 import type { Daemons } from './daemons.ts';
 
 /** Each yielded function starts a wait, and calls `resume` once when it is over. */
@@ -13,6 +14,19 @@ const CONNECTION_CHECK_MS = 200;
 export function runProcedure(procedure: Procedure<unknown>): void {
   const step = procedure.next();
   if (step.done !== true) step.value(() => runProcedure(procedure));
+}
+
+/** Runs a process that pauses with its machine. */
+export function runOn<Result>(
+  machine: Machine,
+  steps: Procedure<Result>,
+  isOver: () => boolean,
+  done: (result: Result) => void,
+): void {
+  if (isOver()) return;
+  const step = steps.next();
+  if (step.done === true) done(step.value);
+  else step.value(() => machine.whenAwake(() => runOn(machine, steps, isOver, done)));
 }
 
 export function* sleep(events: EventQueue, ms: number): Procedure {

@@ -244,6 +244,9 @@ const strictAgent = 'sim:mount' satisfies SimulatedAgent;
 const needsAddress = ({ agent }: Definition, operation: string): boolean =>
   agent === strictAgent || operation === 'start' || operation === 'monitor';
 
+/** `world/databases` runs the production core of this agent. */
+export const isDatabaseAgent = ({ argv }: Pick<StartProcess, 'argv'>): boolean => argv[0]?.endsWith('/redis') === true;
+
 /** `world/volumes` has its own model of this agent. */
 export const isVolumeAgent = ({ argv }: Pick<StartProcess, 'argv'>): boolean => argv[0]?.endsWith('/volume') === true;
 

@@ -6,7 +6,7 @@ import { replicationAttribute, resourceIdOf } from '@systole/cib';
 import type { ProcessEnded, StartProcess } from '@systole/kernel';
 import type { NodeRequest } from '@systole/node';
 import { exitCode } from '@systole/ra';
-import { isVolumeAgent } from './agents.ts';
+import { isDatabaseAgent, isVolumeAgent } from './agents.ts';
 import { definitionIn } from './definitions.ts';
 import type { Replicas } from './replicas.ts';
 
@@ -22,7 +22,7 @@ export function promotionScore(
 ): NodeRequest | undefined {
   if (environment['OCF_RESKEY_CRM_meta_promoted_max'] === undefined || ended.outcome.type !== 'exited')
     return undefined;
-  if (isVolumeAgent({ argv })) return undefined;
+  if (isVolumeAgent({ argv }) || isDatabaseAgent({ argv })) return undefined;
   const { code } = ended.outcome;
   const operation = argv[1];
   const score = operation === 'stop' && code === exitCode.ok ? null : scoreOf[code];

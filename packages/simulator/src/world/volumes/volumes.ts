@@ -11,7 +11,7 @@ import type { VolumeStart } from '../../plan/settings.ts';
 import { volumeIds } from '../../plan/volumes.ts';
 import type { WorldEvent } from '../../reporting/world-event.ts';
 import type { Daemons } from '../daemons/daemons.ts';
-import { ask, type Procedure, sleep } from '../daemons/procedure.ts';
+import { ask, type Procedure, runOn, sleep } from '../daemons/procedure.ts';
 import type { Machine, Program } from '../machines/machine.ts';
 import type { MachineControl } from '../machines/machine-control.ts';
 import { machineName } from '../machines/machine-names.ts';
@@ -335,19 +335,6 @@ export class Volumes {
   #between(min: number, max: number): number {
     return between(min, max, this.#parts.seed, 'volume', (this.#draws += 1));
   }
-}
-
-/** Runs a process that pauses with its machine. */
-function runOn<Result>(
-  machine: Machine,
-  steps: Procedure<Result>,
-  isOver: () => boolean,
-  done: (result: Result) => void,
-): void {
-  if (isOver()) return;
-  const step = steps.next();
-  if (step.done === true) done(step.value);
-  else step.value(() => machine.whenAwake(() => runOn(machine, steps, isOver, done)));
 }
 
 /** The metadata of the agent. */
