@@ -3,6 +3,7 @@ import { glob } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { byCodeUnit } from '@systole/kernel';
 import { readOwnedFile } from '../../drivers/replication/instance.ts';
+import { isTrue } from '../../src/ocf-values.ts';
 import type { AgentCall } from '../../src/resident.ts';
 
 export interface Login {
@@ -80,8 +81,6 @@ async function readInto(values: Map<string, string>, path: string, depth = 0): P
 const millisecondsOf = (seconds: string | undefined, fallback: number): number =>
   (/^\d+$/u.test(seconds ?? '') && Number(seconds) > 0 ? Number(seconds) : fallback) * 1000;
 
-export const isTrue = (value = ''): boolean => /^(?:1|on|true|yes)$/iu.test(value);
-
 export async function readSettings(parameters: AgentCall['parameters']): Promise<Settings> {
   const config = parameters['config'] || '/etc/redis/redis.conf';
   const values = new Map<string, string>();
@@ -111,7 +110,7 @@ export async function readSettings(parameters: AgentCall['parameters']): Promise
     aofDirectory,
     aofFile: `${directory}/${aofName}`,
     manifest: `${aofDirectory}/${aofName}.manifest`,
-    isAofConfigured: isTrue(value('appendonly')),
+    isAofConfigured: value('appendonly').toLowerCase() === 'yes',
     enablesAof: isTrue(parameters['appendonly']),
     hasConfiguredMinimum: value('min-replicas-to-write', '0') !== '0',
   };

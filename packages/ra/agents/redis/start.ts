@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { exitCode } from '@systole/kernel';
 import { now } from '../../drivers/replication/instance.ts';
+import { isTrue } from '../../src/ocf-values.ts';
 import { announceStart, rememberExpected } from '../../src/replication/actions.ts';
 import type { AgentAnswer } from '../../src/resident.ts';
 import { memberOf } from './driver.ts';
@@ -10,7 +11,7 @@ import { statIfPresent } from './files.ts';
 import { nowhere } from './info.ts';
 import { tendReplica } from './monitor.ts';
 import { isInfo, type RedisServer } from './server.ts';
-import { isRuntimeDirectory, isTrue } from './settings.ts';
+import { isRuntimeDirectory } from './settings.ts';
 
 /** The start waits no longer for the data to be loaded, so that no timeout can interrupt the loading of a large data set. */
 const loadWaitMs = 1000;

@@ -6,6 +6,7 @@ import { uptime, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { exitCode, ignoreCodes } from '@systole/kernel';
+import { instanceOf, stateDirectoryOf } from '../../src/ocf-values.ts';
 import type { Driver, Marks, Member, Steps } from '../../src/replication/member.ts';
 import type { AgentAnswer, AgentCall, ResidentAgent } from '../../src/resident.ts';
 import { describeProcessEnd } from '../../src/result.ts';
@@ -80,13 +81,13 @@ export class Instance {
   }
 
   private constructor(call: AgentCall, kind: string, user: string, self: string) {
-    const state = call.environment['HA_RSCTMP'] || '/run/resource-agents';
+    const state = stateDirectoryOf(call.environment);
     // Every connection and wait listens for the end of the call.
     setMaxListeners(0, call.signal);
     this.call = call;
     this.user = user;
     this.self = self;
-    this.resource = (call.environment['OCF_RESOURCE_INSTANCE'] || 'default').replace(/:.*/u, '');
+    this.resource = instanceOf(call.environment).replace(/:.*/u, '');
     this.runtime = `${state}/${kind}-${this.resource}`;
     this.marks = marksIn(this.runtime, call.signal);
     this.bootMarks = marksIn(state, call.signal);
