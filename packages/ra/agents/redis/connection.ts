@@ -14,7 +14,7 @@ export interface Connection {
   readonly close: () => void;
 }
 
-export type Endpoint = Pick<Settings, 'host' | 'port' | 'socket' | 'login' | 'replicationLogin'>;
+type Endpoint = Pick<Settings, 'host' | 'port' | 'socket' | 'login' | 'replicationLogin'>;
 export type Connect = (endpoint: Endpoint, signal: AbortSignal) => Connection;
 
 const silent: Reply = { type: 'silent', text: '' };

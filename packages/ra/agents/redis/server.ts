@@ -1,6 +1,6 @@
 /** Queries the Redis server of this node, and explains its failures. Nothing here depends on the cluster. */
+import { readIfPresent } from '@systole/linux/system/optional-file';
 import { fullDisk, type Instance, now } from '../../drivers/replication/instance.ts';
-import { readIfPresent } from '../../drivers/systemd/files.ts';
 import type { Connect, Connection, Reply } from './connection.ts';
 import { type Info, parseInfo } from './info.ts';
 import type { Settings } from './settings.ts';

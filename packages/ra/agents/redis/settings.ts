@@ -6,7 +6,7 @@ import { readOwnedFile } from '../../drivers/replication/instance.ts';
 import { isTrue } from '../../src/ocf-values.ts';
 import type { AgentCall } from '../../src/resident.ts';
 
-export interface Login {
+interface Login {
   readonly username: string;
   readonly password: string;
 }

@@ -3,8 +3,8 @@
  * They are written in place, and a flag is an empty file, so that they work while `/run` is full.
  */
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { readIfPresent } from '@systole/linux/system/optional-file';
 import type { Marks } from '../../src/replication/member.ts';
-import { readIfPresent } from '../systemd/files.ts';
 
 export function marksIn(directory: string, signal: AbortSignal): Marks {
   const path = (name: string): string => {
