@@ -394,6 +394,7 @@ export const queries = {
       command: 'shop',
       user: 'shop',
       directory: '/srv',
+      environment: 'PATH=/opt/bin',
       environmentFile: '/etc/shop',
       compose: '/srv/shop',
       engine: 'docker',

@@ -87,7 +87,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
   diagnostics: ['questions incidents', 'outcome', 'decision', 'findings history', 'text'],
   language: ['edits', '.', 'draft', 'print', 'grammar', 'model', 'text'],
   linux: ['native', 'processes', 'system'],
-  machine: ['.', 'postgresql survey volume', 'units', 'system'],
+  machine: ['.', 'postgresql survey volume', 'rehearsal', 'units', 'system'],
   messaging: [
     '. corosync keys',
     'heartbeat',

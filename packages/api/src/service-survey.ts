@@ -17,6 +17,8 @@ export interface ServiceSurveyRequest {
   readonly command?: string;
   readonly user?: string;
   readonly directory?: string;
+  /** Assignments in shell syntax. Only those that set `PATH` have an effect. */
+  readonly environment?: string;
   readonly environmentFile?: string;
   /** The directory of a Compose project. */
   readonly compose?: string;
@@ -54,6 +56,7 @@ export const serviceSurveySchema = strictObject({
   command: text,
   user: text,
   directory: text,
+  environment: text,
   environmentFile: text,
   compose: text,
   engine: Type.Optional(Type.Enum(['docker', 'podman'])),
@@ -101,7 +104,7 @@ export interface ServiceListener {
 export interface Installation {
   /** Why the service cannot start on this node. */
   readonly problems: readonly string[];
-  /** The path that each problem is about, if it is about a missing file. */
+  /** The path that each problem is about, if it is about a file. */
   readonly missingPaths?: Readonly<Record<string, string>>;
   readonly warnings: readonly string[];
   readonly isRunning: boolean;

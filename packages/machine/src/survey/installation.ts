@@ -6,11 +6,13 @@ import { isIPv6 } from 'node:net';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Installation, ServiceSurveyRequest } from '@systole/api';
-import { requiredEnvironmentFiles, withParts } from '@systole/diagnostics/findings/unit-facts';
+import { withParts, withTriggered } from '@systole/diagnostics/findings/unit-facts';
 import { persistentTimerWarning, timeSpanMs } from '@systole/diagnostics/findings/unit-hazards';
 import { defined, ignoreCodes } from '@systole/kernel';
 import { separateStorageOf } from '@systole/linux/system/separate-storage';
 import { subnetContains } from '@systole/services/definition/subnet';
+import { type Launch, launchOfCommand, launchOfUnit } from '../rehearsal/launch.ts';
+import { describeObstacle, rehearse } from '../rehearsal/rehearse.ts';
 import { type Interface, listOf } from '../system/network-state.ts';
 import { runFile } from '../system/run-file.ts';
 import { inspectionMs, systemctlOutput } from '../system/systemctl.ts';
@@ -32,20 +34,6 @@ import { withProcessClues } from './process-clues.ts';
 const neighbourMs = 1200;
 /** Timeout for the Compose agent's survey. It runs Compose and the engine many times, which is slow on a busy node. */
 export const composeSurveyMs = 60_000;
-
-/** What a program needs in order to start. */
-interface Needs {
-  readonly program?: string | undefined;
-  readonly user?: string | undefined;
-  readonly directory?: string | undefined;
-  readonly environmentFiles: readonly string[];
-  readonly args: readonly string[];
-}
-
-interface Problem {
-  readonly text: string;
-  readonly missingPath?: string;
-}
 
 type Software = Omit<Installation, 'networks' | 'addressOwner'>;
 
@@ -86,44 +74,36 @@ export async function unitsOfService(unit: string, timeoutMs: number): Promise<r
 }
 
 const unitProperties =
-  'Id,Persistent,LoadState,ActiveState,UnitFileState,Type,RemainAfterExit,TriggeredBy,ExecStart,User,DynamicUser,RootDirectory,RootImage,' +
-  'WorkingDirectory,EnvironmentFiles,FragmentPath,TimeoutStartUSec,TimeoutStopUSec,StateDirectory,ReadWritePaths';
+  'Id,Persistent,ActiveState,UnitFileState,Type,RemainAfterExit,TriggeredBy,' +
+  'WorkingDirectory,FragmentPath,TimeoutStartUSec,TimeoutStopUSec,StateDirectory,ReadWritePaths';
 
-async function showUnit(name: string) {
-  const text = await systemctlOutput(inspectionMs, 'show', `--property=${unitProperties}`, '--', name);
-  const value = (key: string): string | undefined => new RegExp(`^${key}=(.+)$`, 'm').exec(text)?.[1];
-  const isConfined = (value('RootDirectory') ?? value('RootImage')) !== undefined;
-  const needs: Needs = {
-    program: isConfined ? undefined : /^ExecStart=\{ path=(\/\S+) ;.*ignore_errors=no/m.exec(text)?.[1],
-    user: value('DynamicUser') === 'yes' ? undefined : value('User'),
-    // systemd itself creates the directories of RuntimeDirectory=, StateDirectory= and their like.
-    directory: /^\/(?!run\/|var\/(?:lib|cache|log)\/).*/.exec(isConfined ? '' : (value('WorkingDirectory') ?? ''))?.[0],
-    environmentFiles: requiredEnvironmentFiles(text),
-    args: /argv\[\]=(.*?) ; /.exec(text)?.[1]?.split(' ').slice(1) ?? [],
-  };
-  return { name, value, needs };
+interface ShownUnit {
+  readonly name: string;
+  readonly launch: Launch;
+  readonly value: (key: string) => string | undefined;
+}
+
+/** The units of a service, its own first. Empty if systemd cannot describe it. */
+async function showUnits(unit: string): Promise<readonly ShownUnit[]> {
+  const units = await queryUnits([unit], inspectionMs);
+  const shown = withTriggered(unit, units).map(async (name): Promise<readonly ShownUnit[]> => {
+    const launch = launchOfUnit(name, units);
+    if (launch === undefined) return [];
+    const text = await systemctlOutput(inspectionMs, 'show', `--property=${unitProperties}`, '--', name);
+    return [{ name, launch, value: (key) => new RegExp(`^${key}=(.+)$`, 'm').exec(text)?.[1] }];
+  });
+  return (await Promise.all(shown)).flat();
 }
 
 async function installedUnit(unit: string): Promise<Software> {
   if (!existsSync('/run/systemd/system')) return { ...nothing, problems: ['systemd is not running; use --command'] };
-  const [own, ...others] = await Promise.all((await unitsOfService(unit, inspectionMs)).map(showUnit));
-  if (own?.value('LoadState') === undefined) return { ...nothing, problems: [`systemd cannot describe ${unit}`] };
+  const [own, ...others] = await showUnits(unit);
+  if (own?.value('Id') === undefined) return { ...nothing, problems: [`systemd cannot describe ${unit}`] };
   const all = [own, ...others];
-  const problems = await Promise.all(
-    all.map(async ({ name, value, needs }): Promise<readonly Problem[]> => {
-      const state = value('LoadState');
-      if (state === 'loaded') return await unmet(needs);
-      if (state === 'not-found') return [{ text: `the unit ${name} is not installed` }];
-      if (state === 'masked') return [{ text: `the unit ${name} is masked; run: systemctl unmask ${name}` }];
-      return [{ text: `the unit ${name} cannot be loaded (${state}); see: systemctl status ${name}` }];
-    }),
-  );
-  if (own.value('Type') === 'oneshot' && own.value('RemainAfterExit') !== 'yes')
-    problems.push([
-      {
-        text: `${unit} runs once and exits; add its timer instead, with --unit ${own.value('TriggeredBy') ?? unit.replace(/service$/, 'timer')}`,
-      },
-    ]);
+  const rehearsed = await rehearsalOf(all.map(({ launch }) => launch));
+  const timer = own.value('TriggeredBy') ?? unit.replace(/service$/, 'timer');
+  const runsOnce = own.value('Type') === 'oneshot' && own.value('RemainAfterExit') !== 'yes';
+  const unsuitable = runsOnce ? [`${unit} runs once and exits; add its timer instead, with --unit ${timer}`] : [];
   // A timer's start and stop do not wait for its service.
   const timed = unit.endsWith('.timer') ? [own] : all;
   const longest = (key: string): number | undefined => {
@@ -133,7 +113,7 @@ async function installedUnit(unit: string): Promise<Software> {
   const baseName = unit.replace(/(?:@.*)?\.\w+$/, '');
   const packaged = await packageOfUnit(own.value('FragmentPath') ?? unit);
   const paths = [
-    ...all.flatMap(({ value, needs }) => [value('FragmentPath') ?? '', ...needs.environmentFiles]),
+    ...all.flatMap(({ value, launch }) => [value('FragmentPath') ?? '', ...launch.environmentFiles]),
     ...(packaged === undefined ? [] : configurationOfPackage(packaged, baseName)),
   ];
   const pids = await processesOfUnits(all.map(({ name }) => name));
@@ -141,7 +121,8 @@ async function installedUnit(unit: string): Promise<Software> {
   return {
     ...nothing,
     ...(await localState(state, mayBeState)),
-    ...describeProblems(problems.flat()),
+    ...rehearsed,
+    problems: [...rehearsed.problems, ...unsuitable],
     warnings: all
       .filter(({ value }) => value('Persistent') === 'yes')
       .map(({ name }) => `${persistentTimerWarning(name)}; set Persistent=false, unless the job is safe to repeat`),
@@ -152,13 +133,13 @@ async function installedUnit(unit: string): Promise<Software> {
     ...defined({ startTimeoutMs: longest('TimeoutStartUSec'), stopTimeoutMs: longest('TimeoutStopUSec') }),
     ...(await filesOf(
       baseName,
-      all.map(({ needs }) => needs),
+      all.map(({ launch }) => launch),
       paths,
     )),
   };
 }
 
-function cluesOfUnits(all: readonly Awaited<ReturnType<typeof showUnit>>[]): Omit<StateClues, 'pids'> {
+function cluesOfUnits(all: readonly ShownUnit[]): Omit<StateClues, 'pids'> {
   const words = (key: string): readonly string[] => all.flatMap(({ value }) => value(key)?.split(' ') ?? []);
   return {
     declared: [
@@ -167,24 +148,20 @@ function cluesOfUnits(all: readonly Awaited<ReturnType<typeof showUnit>>[]): Omi
         .map((path) => path.replace(/^[-+]+/, ''))
         .filter((path) => separateStorageOf(path) !== undefined || existsSync(path)),
     ],
-    likely: all.flatMap(({ name, needs }) => likelyState(name.replace(/(?:@.*)?\.\w+$/, ''), needs.user)),
+    likely: all.flatMap(({ name, launch }) => likelyState(name.replace(/(?:@.*)?\.\w+$/, ''), launch.user)),
     searched: words('WorkingDirectory').filter((path) => path.startsWith('/')),
   };
 }
 
 /** Where the units of a service may keep state, and their names. */
 export async function stateCluesOf(unit: string): Promise<Omit<StateClues, 'pids'> & { units: readonly string[] }> {
-  const units = await unitsOfService(unit, inspectionMs);
-  return { ...cluesOfUnits(await Promise.all(units.map(showUnit))), units };
+  const all = await showUnits(unit);
+  return { ...cluesOfUnits(all), units: all.length === 0 ? [unit] : all.map(({ name }) => name) };
 }
 
 async function installedCommand(command: string, request: ServiceSurveyRequest, agentState: string): Promise<Software> {
-  const { name, user, directory, environmentFile } = request;
-  const [first = '', ...args] = command.split(/\s+/);
-  // Only the shell can tell what anything but a plain word runs, and an environment file may set PATH.
-  const isKnown = /^[\w./+-]+$/.test(first) && (first.includes('/') || environmentFile === undefined);
-  const environmentFiles = environmentFile === undefined ? [] : [environmentFile];
-  const needs = { program: isKnown ? first : undefined, user, directory, environmentFiles, args };
+  const { name, user, directory, environment, environmentFile } = request;
+  const launch = launchOfCommand({ command, user, directory, environment, environmentFile });
   const pids = await processesOfSession(`${agentState}/command-${name}-server/pid`);
   const state = await localState(
     await withProcessClues({
@@ -197,9 +174,9 @@ async function installedCommand(command: string, request: ServiceSurveyRequest, 
   );
   return {
     ...nothing,
-    ...describeProblems(await unmet(needs)),
+    ...(await rehearsalOf([launch])),
     ...state,
-    ...(await filesOf(name, [needs], environmentFiles)),
+    ...(await filesOf(name, [launch], launch.environmentFiles)),
   };
 }
 
@@ -237,30 +214,12 @@ const succeeds = (program: string, ...args: readonly string[]): Promise<boolean>
 
 const statOf = (path: string) => stat(path).catch(ignoreCodes('ENOENT', 'ENOTDIR', 'ENAMETOOLONG', 'ELOOP'));
 
-async function unmet({ program, user, directory = '/', environmentFiles }: Needs): Promise<readonly Problem[]> {
-  const problems: Problem[] = [];
-  const addMissing = (what: string, path: string): void =>
-    void problems.push({ text: `the ${what} ${path} does not exist`, missingPath: resolve(directory, path) });
-  if (user !== undefined && !/^\d+$/.test(user) && !(await succeeds('id', '--', user)))
-    problems.push({ text: `the user ${user} does not exist` });
-  if ((await statOf(directory))?.isDirectory() !== true) addMissing('directory', directory);
-  if (program?.includes('/') === true) {
-    const found = await statOf(resolve(directory, program));
-    if (found === undefined) addMissing('program', program);
-    else if (!found.isFile() || (found.mode & 0o111) === 0)
-      problems.push({ text: `the program ${program} is not executable` });
-  } else if (program !== undefined && !(await succeeds('sh', '-c', 'command -v -- "$0"', program)))
-    problems.push({ text: `the program ${program} is not in the daemon's PATH; install it, or specify its full path` });
-  for (const path of environmentFiles) if ((await statOf(path)) === undefined) addMissing('environment file', path);
-  return problems;
-}
-
-function describeProblems(problems: readonly Problem[]): Pick<Software, 'problems' | 'missingPaths'> {
-  const paths = problems.flatMap(({ text, missingPath }) =>
-    missingPath === undefined ? [] : [[text, missingPath] as const],
-  );
+async function rehearsalOf(launches: readonly Launch[]): Promise<Pick<Software, 'problems' | 'missingPaths'>> {
+  const rehearsals = await Promise.all(launches.map((launch) => rehearse(launch, inspectionMs)));
+  const obstacles = rehearsals.flatMap((one) => one.obstacles);
+  const paths = obstacles.flatMap((one) => ('path' in one ? [[describeObstacle(one), one.path] as const] : []));
   return {
-    problems: problems.map(({ text }) => text),
+    problems: obstacles.map(describeObstacle),
     ...(paths.length > 0 && { missingPaths: Object.fromEntries(paths) }),
   };
 }
@@ -270,7 +229,7 @@ const generated = /^\/(?:run|tmp|dev|proc|sys|var\/(?:run|tmp|lib|log|cache|spoo
 
 async function filesOf(
   name: string,
-  all: readonly Needs[],
+  all: readonly Launch[],
   known: readonly string[],
 ): Promise<Pick<Software, 'namedFiles' | 'configuration' | 'configurationFiles'>> {
   const named = all.flatMap(({ args, directory = '/' }) =>

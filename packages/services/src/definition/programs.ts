@@ -1,7 +1,7 @@
 /** The programs and the addresses of a definition, in the forms that the checks and the plans use. */
 import type { ServiceSurveyRequest } from '@systole/api';
 import type { Program } from '@systole/diagnostics/findings/programs';
-import { canonicalIp, defined } from '@systole/kernel';
+import { canonicalIp, defined, sh } from '@systole/kernel';
 import { type Definition, withOptions } from './options.ts';
 
 export const programKeys = ['units', 'commands', 'start-order', 'compose'] as const;
@@ -39,7 +39,10 @@ export const isSameProgram = (a: Program | undefined, b: Program | undefined): b
 export function targetOf(name: string, definition: Definition, { kind, value }: Program): ServiceSurveyRequest {
   const { user, directory, 'env-file': environmentFile, engine } = definition;
   if (kind === 'unit') return { name, unit: value };
-  if (kind === 'command') return { name, command: value, ...defined({ user, directory, environmentFile }) };
+  const path = definition.env?.['PATH'];
+  const environment = path === undefined ? undefined : `PATH=${sh`${path}`}`;
+  if (kind === 'command')
+    return { name, command: value, ...defined({ user, directory, environment, environmentFile }) };
   return { name, compose: value, ...defined({ engine }) };
 }
 

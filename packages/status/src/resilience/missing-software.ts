@@ -32,7 +32,7 @@ const [exitNotInstalled, statusNotInstalled] = [5, 7];
 
 export function missingSoftware({ cib, report, readiness }: LossFacts): readonly Missing[] {
   const reported = [...readiness].flatMap(([node, { missing = [] }]) =>
-    missing.flatMap(({ what, isMasked, isUser, deniedTo, agent, resource }) => {
+    missing.flatMap(({ what, isMasked, isUser, deniedTo, isProgram, agent, resource }) => {
       const rows = report.resources.filter((row) =>
         agent === undefined ? resourceIdOf(row.rsc) === resource : row.agent === agent,
       );
@@ -42,7 +42,7 @@ export function missingSoftware({ cib, report, readiness }: LossFacts): readonly
         fix: `on ${node}, run: ${sh`systemctl unmask ${what}`}`,
       };
       const denied = deniedTo !== undefined && {
-        text: `the user ${deniedTo} cannot enter ${what} on ${node}`,
+        text: `the user ${deniedTo} cannot ${isProgram === true ? 'run' : 'enter'} ${what} on ${node}`,
         fix: `correct the permissions on ${node}; to see them, run there: ${sh`namei -l ${what}`}`,
       };
       return rows.map(({ rsc }) => ({

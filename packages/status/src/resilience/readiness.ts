@@ -43,8 +43,9 @@ export interface MissingSoftware {
   /** The unit is installed, but masked. */
   readonly isMasked?: true;
   readonly isUser?: true;
-  /** The path is a working directory that exists, but this user may not enter it. */
+  /** The path exists, but this user may not enter it or, with `isProgram`, run it. */
   readonly deniedTo?: string;
+  readonly isProgram?: true;
   /** The agent that needs it, which affects all of its resources. */
   readonly agent?: string;
   /** The only resource that needs it. */

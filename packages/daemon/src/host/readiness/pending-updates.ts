@@ -17,7 +17,7 @@ import { replaceFile } from '@systole/linux/system/replace-file';
 import type { Readiness } from '@systole/status/resilience/readiness';
 
 /** Reading all processes is expensive, so it is done after one of these has changed, and otherwise rarely. */
-const packageDatabases = ['/var/lib/dpkg/status', '/var/lib/rpm/rpmdb.sqlite', '/etc/ld.so.cache'];
+export const packageDatabases = ['/var/lib/dpkg/status', '/var/lib/rpm/rpmdb.sqlite', '/etc/ld.so.cache'];
 const daemonUnit = 'systoled.service';
 const rescanMs = 600_000;
 /** While a restart is pending. */

@@ -1,12 +1,14 @@
-/** Checks every few seconds whether this machine could take over from another, and publishes what it finds. */
+/** Checks whether this machine could take over from another, and publishes what it finds. */
 import process from 'node:process';
-import { type Configuration, factUpdate, stated } from '@systole/cib';
+import { type Configuration, type ResourceHistory, factUpdate, stated } from '@systole/cib';
 import { nodeState } from '@systole/crm';
 import { isCommandAgent, isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
 import { defined, epoch } from '@systole/kernel';
 import type { Logger } from '@systole/linux/system/log';
+import { Rehearsals } from '@systole/machine/rehearsal/rehearsals';
 import { DataWatch, type ObservedRun } from '@systole/machine/survey/data-watch';
 import type { SocketFinder } from '@systole/machine/survey/socket-finder';
+import { PathWatch } from '@systole/machine/system/path-watch';
 import { type ConfiguredService, configuredServices } from '@systole/machine/units/configured-services';
 import type { AgentPlaces } from '@systole/ra';
 import { memberFacts } from '@systole/status/finding-facts';
@@ -14,18 +16,20 @@ import { fenceChecks, isOnline } from '@systole/status/resilience/fence-checks';
 import { type Readiness, readinessFact } from '@systole/status/resilience/readiness';
 import type { StatusSources } from '@systole/status/status-sources';
 import type { Backend } from '../../http/request/backend.ts';
+import { AgentWatch } from './agent-programs.ts';
 import { BundleWatch } from './bundles.ts';
 import { recordDataNodes } from './data-node-recorder.ts';
 import { FenceHostWatch } from './fence-hosts.ts';
-import { LaunchFileWatch } from './launch-files.ts';
 import { PortWatch } from './listening-ports.ts';
 import type { LocalDataMarks } from './local-data-marks.ts';
-import { PendingUpdates } from './pending-updates.ts';
-import { SoftwareWatch } from './software.ts';
+import { missingFor } from './missing-for.ts';
+import { packageDatabases, PendingUpdates } from './pending-updates.ts';
 import { daemonUnit, type UnitSupervisor } from './unit-supervisor.ts';
-import { UserWatch } from './users.ts';
 
+/** For what the daemon already knows: its links, the quorum device, the fence devices and where data is kept. */
 const checkEveryMs = 3000;
+/** For files, units and sockets. A change of a watched file or of a unit is inspected immediately. */
+const inspectEveryMs = 15_000;
 /** After a change of the configuration, the check follows as soon as the cluster has been idle for this long. */
 const afterChangeMs = 200;
 /** In a large cluster, the checks are spaced so that they take at most 1/200 of the time. */
@@ -37,7 +41,7 @@ const eagerServicesMax = 100;
 interface ReadinessParts {
   readonly sources: Pick<StatusSources, 'node' | 'now' | 'wall' | 'timeZone'>;
   readonly places: AgentPlaces;
-  readonly units: Pick<UnitSupervisor, 'inspect'>;
+  readonly units: Pick<UnitSupervisor, 'inspect' | 'revision'>;
   readonly localData: Pick<LocalDataMarks, 'record'>;
   readonly sockets: Pick<SocketFinder, 'socketsOf'>;
   readonly runDirectory: string;
@@ -53,12 +57,18 @@ const movesItsCheck = ({ agent }: ConfiguredService): boolean =>
 
 export class ReadinessReporter {
   readonly #parts: ReadinessParts;
-  readonly #software: SoftwareWatch;
+  readonly #agents: AgentWatch;
   readonly #updates: PendingUpdates;
   readonly #bundles: BundleWatch;
   readonly #ports: PortWatch;
-  readonly #launchFiles = new LaunchFileWatch();
-  readonly #users = new UserWatch();
+  readonly #rehearsals: Rehearsals;
+  readonly #files = new PathWatch(
+    (path) => {
+      this.#rehearsals.changed(path);
+      this.#checkSoon();
+    },
+    (path) => this.#rehearsals.changed(path),
+  );
   readonly #fenceHosts: FenceHostWatch;
   readonly #data: DataWatch;
   #timer: NodeJS.Timeout | undefined;
@@ -68,13 +78,18 @@ export class ReadinessReporter {
   /** Something has changed since the latest check began. */
   #isOutdated = false;
   #wasIdle = false;
+  #inspected: { readonly at: number; readonly readiness: Readiness } | undefined;
+  #unitRevision: unknown;
   #seen: Configuration | undefined;
   #checked: Configuration | undefined;
   #services: readonly ConfiguredService[] = [];
 
   constructor(parts: ReadinessParts) {
     this.#parts = parts;
-    this.#software = new SoftwareWatch(parts.places);
+    this.#agents = new AgentWatch(parts.places);
+    this.#rehearsals = new Rehearsals((err, resource) =>
+      parts.log.warn({ event: 'readiness.failed', err }, `could not test whether ${resource} would start`),
+    );
     this.#ports = new PortWatch(parts.sockets);
     this.#updates = new PendingUpdates(parts.runDirectory);
     this.#bundles = new BundleWatch(parts.runtimes);
@@ -100,7 +115,9 @@ export class ReadinessReporter {
     // A transition may have moved a fence device or a service, and its check with it.
     const hasSettled = this.#isIdle && !this.#wasIdle && this.#services.some(movesItsCheck);
     if (configuration !== this.#seen || (hasSettled && this.#services.length <= eagerServicesMax)) this.#checkSoon();
+    if (this.#parts.units.revision !== this.#unitRevision) this.#checkSoon();
     this.#seen = configuration;
+    this.#unitRevision = this.#parts.units.revision;
     this.#wasIdle = this.#isIdle;
   }
 
@@ -130,6 +147,7 @@ export class ReadinessReporter {
     const { node, now } = this.#parts.sources;
     if (this.#isChecking || !this.#isIdle) return this.#schedule(afterChangeMs);
     this.#isChecking = true;
+    if (this.#isOutdated) this.#inspected = undefined;
     this.#isOutdated = false;
     const begin = process.threadCpuUsage();
     try {
@@ -150,31 +168,38 @@ export class ReadinessReporter {
 
   async #check(at: number): Promise<Readiness> {
     const { node, now } = this.#parts.sources;
+    this.#askFenceDevices();
     const { configuration } = node.cib;
     if (configuration.resources !== this.#checked?.resources) this.#services = configuredServices(configuration);
     this.#checked = configuration;
     const history = nodeState(node.cib, node.self)?.history ?? [];
-    this.#askFenceDevices();
     const runs = this.#data.check(configuration, this.#services, history);
     await this.#parts.localData.record(configuration, runs);
     this.#recordDataNodes(runs);
+    if (this.#inspected === undefined || at - this.#inspected.at >= inspectEveryMs)
+      this.#inspected = { at, readiness: await this.#inspect(history, at) };
+    return {
+      ...this.#inspected.readiness,
+      data: runs.map(({ resource, directories }) => ({ resource, directories })),
+      downLinks: memberFacts(node.messagingStatus(now()), (id) => node.nodeName(id)).downLinks,
+      ...defined({ fenceChecks: this.#fenceHosts.results, deviceProblem: this.#parts.deviceProblem() }),
+    };
+  }
+
+  async #inspect(history: readonly ResourceHistory[], at: number): Promise<Readiness> {
+    const { node } = this.#parts.sources;
+    const { configuration } = node.cib;
     const { units, own, hazards } = await this.#parts.units.inspect();
-    const { missing: removed, releaseLinks } = await this.#launchFiles.check(this.#services, units, at);
+    const { obstacles, releaseLinks, paths } = await this.#rehearsals.check(this.#services, units, history, at);
+    const agents = await this.#agents.check(this.#services, history);
+    await this.#files.set([...paths, ...this.#agents.paths, ...packageDatabases]);
     return {
       releaseLinks,
-      missing: [
-        ...(await this.#software.check(this.#services, history, units)),
-        ...removed,
-        ...(await this.#users.check(this.#services, units, at)),
-      ],
+      missing: [...agents, ...obstacles.map(missingFor)],
       unreadyBundles: await this.#bundles.check(configuration, history, at),
-      ...defined({ fenceChecks: this.#fenceHosts.results }),
-      downLinks: memberFacts(node.messagingStatus(now()), (id) => node.nodeName(id)).downLinks,
-      data: runs.map(({ resource, directories }) => ({ resource, directories })),
       unitHazards: hazards,
       ...(units.size === 0 ? {} : await this.#updates.check(own, at)),
       ...(units.size === 0 ? {} : await this.#ports.check(this.#services, node.cib, node.self, at)),
-      ...defined({ deviceProblem: this.#parts.deviceProblem() }),
       ...(units.get(daemonUnit)?.fileState === 'disabled' ? { isDisabledAtBoot: true } : {}),
     };
   }

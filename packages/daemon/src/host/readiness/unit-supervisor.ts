@@ -84,6 +84,11 @@ export class UnitSupervisor {
     this.#history = history;
   }
 
+  /** Differs whenever the units have been read again. */
+  get revision(): unknown {
+    return this.#units;
+  }
+
   /** The daemon's unit, the managed units and their parts, and what is wrong with them. */
   async inspect(): Promise<{
     readonly units: Units;

@@ -1,18 +1,17 @@
 /**
- * Notices agents, units and programs that are missing on this machine. A resource is probed only once, so the cluster would
+ * Notices agents, and programs of agents, that are missing on this machine. A resource is probed only once, so the cluster would
  * otherwise find out during a failover. No agent is run: the programs that one needs are guessed from its script and its
  * parameters, and a guess counts only if the program was there when the resource was probed.
  */
 import { access, constants, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { ResourceHistory } from '@systole/cib';
-import type { Units } from '@systole/diagnostics/findings/unit-facts';
+import { onSearchPath } from '@systole/machine/rehearsal/rehearsals';
 import { type ConfiguredService, lastAction, mountedDirectories } from '@systole/machine/units/configured-services';
-import { type AgentName, type AgentPlaces, locateAgent, type LocatedAgent, unitName } from '@systole/ra';
+import { type AgentName, type AgentPlaces, locateAgent, type LocatedAgent } from '@systole/ra';
 import type { MissingSoftware } from '@systole/status/resilience/readiness';
 
 const programsPerAgentMax = 100;
-const searchPath = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin'];
 
 /** What was installed when a resource was last probed or started here. */
 interface Baseline {
@@ -20,20 +19,26 @@ interface Baseline {
   readonly present: readonly string[];
 }
 
-export class SoftwareWatch {
+export class AgentWatch {
   readonly #places: AgentPlaces;
   readonly #scripts = new Map<string, readonly string[]>();
+  /** Where each agent was last found. */
+  readonly #agents = new Map<string, string>();
   #baselines = new Map<string, Baseline>();
 
   constructor(places: AgentPlaces) {
     this.#places = places;
   }
 
+  /** The files that the last check has relied on. */
+  get paths(): readonly string[] {
+    return [...this.#agents.values(), ...this.#baselines.values().flatMap(({ present }) => present)];
+  }
+
   /** `history` is this node's. */
   async check(
     services: readonly ConfiguredService[],
     history: readonly ResourceHistory[],
-    units: Units,
   ): Promise<readonly MissingSoftware[]> {
     const volumes = mountedDirectories(services);
     // A cluster volume is mounted on one node only, and a look at it could hang or make its unmount fail.
@@ -51,21 +56,12 @@ export class SoftwareWatch {
       const agent = users[0]?.agent;
       if (agent === undefined || !isLocal(agent.type)) continue;
       const located = await this.#locate(agent);
-      const unit = located?.kind === 'systemd' ? units.get(unitName(agent.type)) : undefined;
-      let what: string | undefined;
-      if (located === undefined) what = agentName;
-      else if (unit?.isLoaded === false) what = unitName(agent.type);
-      else if (unit?.program !== undefined && isLocal(unit.program) && !(await exists(unit.program)))
-        what = unit.program;
-      if (what !== undefined) {
-        missing.set(agentName, {
-          what,
-          agent: agentName,
-          ...(unit?.fileState.startsWith('masked') === true && { isMasked: true }),
-        });
+      if (located === undefined) {
+        missing.set(agentName, { what: agentName, agent: agentName });
         continue;
       }
-      const named = located?.kind === 'ocf' || located?.kind === 'lsb' ? await this.#programsOf(located.path) : [];
+      if ('path' in located) this.#agents.set(agentName, located.path);
+      const named = located.kind === 'ocf' || located.kind === 'lsb' ? await this.#programsOf(located.path) : [];
       for (const service of users) {
         const entry = entries.get(service.id);
         const candidates = [...named, ...programsAmong(service.parameters)].filter(isLocal);
@@ -129,9 +125,6 @@ export function programsIn(script: string): readonly string[] {
   ];
   return [...new Set(programs)].slice(0, programsPerAgentMax);
 }
-
-export const onSearchPath = (program: string): readonly string[] =>
-  program.startsWith('/') ? [program] : searchPath.map((directory) => `${directory}/${program}`);
 
 const programsAmong = (parameters: ReadonlyMap<string, string>): readonly string[] =>
   [...parameters]
