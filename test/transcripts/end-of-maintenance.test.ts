@@ -19,11 +19,10 @@ const ways = [
   ['resource maintenance site on', 'resource maintenance site off'],
   ['resource unmanage site', 'resource manage site'],
   ['node maintenance n2', 'node ready n2'],
-  ['node maintenance n1', 'node ready n1'],
   ['configure rsc_defaults is-managed=false', 'configure rsc_defaults is-managed=true'],
 ] as const;
 
-test.for(ways.filter(([begin]) => !begin.endsWith('n1')))('%s: the moved copy stops first', async ([begin, end]) => {
+test.for(ways)('%s: the moved copy stops first', async ([begin, end]) => {
   const cluster = await running();
   expect(await cluster.shell(begin)).toBeUndefined();
   cluster.running.delete('web on n2');
@@ -48,11 +47,12 @@ test.for(ways)('%s: nothing restarts if nothing was moved', async ([begin, end])
   expect(cluster.actions).toEqual(before);
 });
 
-test('a copy that was started on a node in maintenance is found when it is ready', async () => {
+test.for(['forever', 'reboot'])('a copy on a node in maintenance until %s is found afterwards', async (lifetime) => {
   const cluster = await running();
-  expect(await cluster.shell('node maintenance n1')).toBeUndefined();
+  const attribute = `crm_attribute -N n1 -n maintenance -l ${lifetime}`;
+  expect(await cluster.tool(`${attribute} -v true`)).toBeUndefined();
   cluster.running.add('web on n1');
-  expect(await cluster.shell('node ready n1')).toBeUndefined();
+  expect(await cluster.tool(`${attribute} -D`)).toBeUndefined();
   cluster.nodes.run(10_000);
   expect([...cluster.running].filter((one) => one.startsWith('web'))).toEqual(['web on n2']);
 });
