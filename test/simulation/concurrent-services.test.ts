@@ -39,7 +39,8 @@ test('a service and one that it needs take turns', () => {
   expect(text).toMatch(/service set (\w+): finished[^]*service set (?!\1)\w+: changing/);
 });
 
-test('unrelated services take turns while a member is offline, because it may return with the previous release', () => {
+test('unrelated services are changed together while a member is offline that was last seen with this release', () => {
   const text = textOf([set('blog', 1), set('mail', 2)], { kind: 'leave', node: 3, forMs: 55_000 });
-  expect(text).toMatch(/service set (\w+): finished[^]*service set (?!\1)\w+: checking/);
+  expect(text).toMatch(/service set blog: changing blog[^]*service set mail: finished/);
+  expect(text).toMatch(/service set mail: changing mail[^]*service set blog: finished/);
 });

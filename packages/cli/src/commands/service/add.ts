@@ -24,7 +24,7 @@ import { checkService } from './checks.ts';
 import { describeService, serviceRow } from './list.ts';
 import { needDataNodes, withDataChoice } from './local-data.ts';
 import { surveyNodes } from './nodes.ts';
-import { announcing, commandLine, inTurn, runService, type Turn } from './procedure.ts';
+import { announcing, commandLine, inTurn, runService } from './procedure.ts';
 import { announce, needSuccess } from './report.ts';
 import { readNewService } from './request.ts';
 import { needSameProtection } from './volume-protection.ts';
@@ -40,11 +40,11 @@ export async function add(context: Context, args: readonly string[]): Promise<vo
 
 /** @param command The command line for the history. */
 export const addService = (context: Context, request: ServiceRequest, command: string): Promise<Outcome> =>
-  inTurn(context, request.storage === undefined ? 'service-add' : 'service-replicate', request.name, (turn) =>
-    addInTurn(context, turn, request, command),
+  inTurn(context, request.storage === undefined ? 'service-add' : 'service-replicate', request.name, () =>
+    addInTurn(context, request, command),
   );
 
-async function addInTurn(context: Context, turn: Turn, requested: ServiceRequest, command: string): Promise<Outcome> {
+async function addInTurn(context: Context, requested: ServiceRequest, command: string): Promise<Outcome> {
   const cib = await liveCib(context);
   if (cib.header.hasQuorum !== true) throw new SystoleError('noQuorum', '"service add" requires quorum');
   const { request: given, surveys: everywhere } = await surveyNodes(context, requested, cib.configuration);
@@ -116,7 +116,7 @@ async function addInTurn(context: Context, turn: Turn, requested: ServiceRequest
   const restored = outside
     .filter(({ running }) => running.length > 0)
     .map((one) => `, and ${labelOf(one)} was started again on ${one.running.join(', ')}`);
-  await needSuccess(context, name, await runService(context, turn, withData ?? claim, watcher), {
+  await needSuccess(context, name, await runService(context, withData ?? claim, watcher), {
     verb: 'added',
     restored: restored.join(''),
   });

@@ -28,7 +28,7 @@ export async function deploy(context: Context, args: readonly string[]): Promise
   if (extra !== undefined) throw new UsageError(`service deploy: unexpected argument "${extra}"`);
   const uptime = values['min-uptime'];
   const minUptimeMs = uptime === undefined ? undefined : durationArgument(uptime, '--min-uptime');
-  await inTurn(context, 'deploy', name, async (turn) => {
+  await inTurn(context, 'deploy', name, async () => {
     await execute(context, awaitNeededServices(startRun(context), [name]));
     const cib = await liveCib(context);
     const plan = planRoll(cib, present(), { name, node: values.node, minUptimeMs });
@@ -47,7 +47,7 @@ export async function deploy(context: Context, args: readonly string[]): Promise
     // Prints the steps even without a terminal, so that the log of a pipeline shows them.
     const progress = (step: string, hasFailed: boolean): void =>
       hasFailed ? undefined : announce(context, `${step} …`);
-    const result = await runService(context, turn, claim, { progress });
+    const result = await runService(context, claim, { progress });
     const restarted = Object.keys(result.memory?.roll?.restarted ?? {});
     for (const text of result.warnings ?? []) context.remark(`warning: ${text}`);
     if (result.rollback !== undefined)

@@ -1,6 +1,6 @@
 /** Has the daemons run the procedure of a `service` command, and reports its progress. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { maskArguments, type Procedure } from '@systole/cib';
+import { maskArguments } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
 import { begin, watchOrCancel } from '@systole/procedures/driven-command';
 import type { DrivenClaim, Progress } from '@systole/procedures/driven-record';
@@ -12,11 +12,6 @@ import type { Context } from '../../shell/context.ts';
 import { onInterrupt } from '../../shell/interrupt.ts';
 import { executeOn, hostOf, startRun } from '../../shell/procedure.ts';
 import { announce } from './report.ts';
-
-export interface Turn {
-  /** The procedure that keeps the turn, if any. */
-  readonly holder: Procedure | undefined;
-}
 
 interface Watcher {
   /** Receives the announced steps, and those of a rollback. Without it, all steps are shown on a terminal. */
@@ -40,15 +35,15 @@ export async function inTurn<Result>(
   context: Context,
   kind: string,
   service: string,
-  attempt: (turn: Turn) => Promise<Result>,
+  attempt: () => Promise<Result>,
 ): Promise<Result> {
-  if (context.options.isDryRun) return await attempt({ holder: undefined });
+  if (context.options.isDryRun) return await attempt();
   const host = { ...hostOf(context), progress: (text: string) => announce(context, `${text} …`) };
   const turn = new ServiceTurn(kind, service);
   for (;;) {
     const holder = await executeOn(host, turn.wait(startRun(context)));
     try {
-      return await attempt({ holder });
+      return await attempt();
     } catch (error) {
       if (holder !== undefined || !turn.noteRefusal(error)) throw error;
     }
@@ -58,7 +53,6 @@ export async function inTurn<Result>(
 /** Returns the final progress. Ctrl-C rolls the procedure back. */
 export async function runService(
   context: Context,
-  _turn: Turn,
   claim: DrivenClaim,
   { progress, poll }: Watcher = {},
 ): Promise<Progress<ServiceMemory>> {

@@ -37,9 +37,9 @@ export async function remove(context: Context, name: string): Promise<void> {
     return void (await changeConfiguration(context, serviceCommand('remove', name), edit, named.tops));
   }
   if (context.terminal.isInteractive && !(await context.confirm(`Stop and delete ${named.ids.join(', ')}?`))) return;
-  // Only the daemons can work on the disks, so a service with a volume must wait for the turn.
+  // Work on the disks cannot run beside the procedure of a node.
   const kind = named.volume === undefined ? 'service-remove' : 'service-remove-volume';
-  await inTurn(context, kind, name, async (turn) => {
+  await inTurn(context, kind, name, async () => {
     const [cib, status] = [await liveCib(context), await context.client.status()];
     const service = serviceNamed(cib.configuration, name);
     const { ids } = service;
@@ -62,7 +62,7 @@ export async function remove(context: Context, name: string): Promise<void> {
     const input = planRemoval(cib, service, volume);
     const command = commandLine('remove', [name]);
     const claim = { kind, node: volume?.newest?.node ?? status.node, command, input };
-    const progress = await runService(context, turn, claim, volume && { progress: announcing(context) });
+    const progress = await runService(context, claim, volume && { progress: announcing(context) });
     await needSuccess(context, name, progress, { verb: 'removed' });
     for (const remark of rest.remarks) context.remark(remark);
     const units = programsOf(definitionOf(cib.configuration, name)).filter((program) => program.kind === 'unit');

@@ -37,9 +37,7 @@ export async function changeService(
   const outcomes: Outcome[] = [];
   if (storage !== undefined)
     outcomes.push(
-      await inTurn(context, 'service-replicate', name, (turn) =>
-        replicate(context, turn, name, [storage, protection], command),
-      ),
+      await inTurn(context, 'service-replicate', name, () => replicate(context, name, [storage, protection], command)),
     );
   if (protection !== undefined && (storage === undefined || existing.volume !== undefined))
     outcomes.push(await protect(context, name, protection));
@@ -52,7 +50,7 @@ export async function changeService(
       text: report || `${name} already has these settings; nothing to change`,
     };
   if (hasChangedVolume) context.remark(report);
-  return await inTurn(context, 'service-set', name, async (turn): Promise<Outcome> => {
+  return await inTurn(context, 'service-set', name, async (): Promise<Outcome> => {
     const cib = await liveCib(context);
     if (cib.header.hasQuorum !== true) throw new SystoleError('noQuorum', '"service set" requires quorum');
     const service = serviceNamed(cib.configuration, name);
@@ -78,7 +76,7 @@ export async function changeService(
       return { facts: { service: name, changed: true, changes }, text: `The command would ${summary}` };
     announce(context, `The command will ${summary}`);
     const claim = { kind: 'service-set', node: status.node, command, input };
-    const progress = await runService(context, turn, claim, {
+    const progress = await runService(context, claim, {
       progress: announcing(context),
     });
     await needSuccess(context, name, progress, { verb: 'changed', restored: '; it has its previous settings' });

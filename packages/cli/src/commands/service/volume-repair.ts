@@ -22,7 +22,7 @@ import type { Context } from '../../shell/context.ts';
 import { survey } from '../../shell/survey.ts';
 import { fencingProblem } from './checks.ts';
 import { describeService, serviceRow } from './list.ts';
-import { announcing, commandLine, inTurn, runService, type Turn } from './procedure.ts';
+import { announcing, commandLine, inTurn, runService } from './procedure.ts';
 import { announce, needSuccess } from './report.ts';
 import { warnOfMountPoints } from './volume-removal.ts';
 import { readDevice } from './volume-request.ts';
@@ -36,12 +36,12 @@ export async function replaceCopy(
   given: Replacement,
 ): Promise<void> {
   const request = { ...given, device: readDevice(given.device) };
-  await inTurn(context, 'service-replace-copy', request.name, async (turn) => {
+  await inTurn(context, 'service-replace-copy', request.name, async () => {
     const { input, steps } = await prepare(context, request);
     const facts = { service: request.name, changed: true, node: request.to, disk: input.copy.disk };
     if (context.options.isDryRun) return context.answer(facts, `The command would:${indented(steps)}`);
     announce(context, `The command will:${indented(steps)}`);
-    await run(context, turn, commandLine(verb, args), input);
+    await run(context, commandLine(verb, args), input);
     context.answer(
       facts,
       `${request.name} now has its second copy on ${request.device} of ${request.to}. It can fail over when that has been synchronized; see: systole status`,
@@ -49,9 +49,9 @@ export async function replaceCopy(
   });
 }
 
-async function run(context: Context, turn: Turn, command: string, input: CopyReplacement): Promise<void> {
+async function run(context: Context, command: string, input: CopyReplacement): Promise<void> {
   const claim = { kind: 'service-replace-copy', node: input.keeper, command, input };
-  const progress = await runService(context, turn, claim, { progress: announcing(context) });
+  const progress = await runService(context, claim, { progress: announcing(context) });
   await needSuccess(context, input.volume.name, progress, { verb: 'changed' });
 }
 

@@ -22,7 +22,7 @@ import type { Context } from '../../shell/context.ts';
 import { checkService } from './checks.ts';
 import { describeService, serviceRow } from './list.ts';
 import { surveyNodes } from './nodes.ts';
-import { announcing, runService, type Turn } from './procedure.ts';
+import { announcing, runService } from './procedure.ts';
 import { announce, needFulfilled, needSuccess } from './report.ts';
 import { needNoProblems, needSameVolume, planVolume } from './volume-setup.ts';
 import { attachedDisks } from './volume-survey.ts';
@@ -41,7 +41,6 @@ export interface Outcome {
 
 export async function replicate(
   context: Context,
-  turn: Turn,
   name: string,
   [asked, protection]: readonly [StorageRequest, VolumeProtection | undefined],
   command: string,
@@ -86,7 +85,7 @@ export async function replicate(
     command,
     input,
   };
-  const progress = await runService(context, turn, claim, { progress: announcing(context) });
+  const progress = await runService(context, claim, { progress: announcing(context) });
   await needSuccess(context, name, progress, {
     verb: 'changed',
     restored: `; its data is in its directories on ${plan.source.node}`,
