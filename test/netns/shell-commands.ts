@@ -366,6 +366,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   asks('service list', /worker +stopped/),
   of('--wait=60 service start worker'),
   of('--wait=60 service cleanup worker'),
+  of('--wait=60 service refresh worker'),
   fails('service stop nosuch', 3),
   asks('service logs worker', /worker/),
   asks('service show worker', /sleep 600/),

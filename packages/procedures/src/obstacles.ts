@@ -1,7 +1,7 @@
 /** Why a node should not be taken out of service now. Each command decides by the code whether to wait, refuse or warn. */
 import type { LossProblem, StandbyProblem } from '@systole/api';
-import { clusterOption, describeProcedure, type Procedure } from '@systole/cib';
-import { configuredNames, withPartNames } from '@systole/diagnostics/findings/part-names';
+import { clusterOption, configuredNames, describeProcedure, type Procedure } from '@systole/cib';
+import { withPartNames } from '@systole/diagnostics/findings/part-names';
 import { replicaTitle, resynchronizingOn, soleCopiesOn } from '@systole/diagnostics/findings/replicas';
 import { type ClusterState, observedRows } from '@systole/pe';
 import { describeOutage, lostServices, type Snapshot, stateOf } from './services.ts';

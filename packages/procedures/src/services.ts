@@ -1,7 +1,6 @@
 /** Verifies that services are up while a node is out of service, and rolls the procedure back if they are not. */
-import { type Cib, policyInput, type Procedure, resourceIdOf, withProcedure } from '@systole/cib';
+import { type Cib, configuredNames, policyInput, type Procedure, resourceIdOf, withProcedure } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
-import { configuredNames } from '@systole/diagnostics/findings/part-names';
 import { type ClusterState, isPrimitive, readClusterState, servicesIn } from '@systole/pe';
 import { isUnavailable, type Service } from '@systole/pe/services';
 import type { Predicting } from './prediction.ts';

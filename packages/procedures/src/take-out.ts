@@ -1,8 +1,7 @@
 /** The steps that take a node out of service: wait for the turn, look for obstacles, move the services, act, and return. */
 import { type ResourceRow, witnessTest } from '@systole/api';
 import { isFenceDevice } from '@systole/api/resource-rows';
-import { clusterOption, withoutInput, withQuorum } from '@systole/cib';
-import { configuredNames } from '@systole/diagnostics/findings/part-names';
+import { clusterOption, configuredNames, withoutInput, withQuorum } from '@systole/cib';
 import { awaitedReplica } from '@systole/diagnostics/findings/replicas';
 import { SystoleError } from '@systole/kernel';
 import type { ClusterState } from '@systole/pe';

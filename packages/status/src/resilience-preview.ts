@@ -1,5 +1,6 @@
 /** Compares the cluster's resilience before and after a planned operation. */
 import type { ResiliencePreview, ResiliencePreviewRequest, WeakPoint } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import { type Cib, resourceIdOf } from '@systole/cib';
 import { noneStranded, type StrandedServices } from '@systole/diagnostics/decision/prediction';
 import { promotionRisks } from '@systole/diagnostics/findings/postgresql';
@@ -75,7 +76,7 @@ export async function previewResilience(
   const soleCopies = change === undefined ? [] : soleCopiesLost(current.report.resources, after.report.resources);
   const weakPoints = [
     ...soleCopies.map(({ resource, text }) => ({
-      text: `${resource} would have no up-to-date primary, because ${text}`,
+      text: `${namesIn(current.report).of(resource)} would have no up-to-date primary, because ${text}`,
       fix: 'wait until a replica is in sync',
     })),
     ...moves,

@@ -1,12 +1,11 @@
 /** Messages name the database of `postgresql setup` and the programs of other services, and not their IDs or constraints. */
 import type { StatusReport } from '@systole/api';
-import { type Cib, policyInput } from '@systole/cib';
+import { type Cib, configuredNames, policyInput } from '@systole/cib';
 import { explainResource, renderExplanation } from '@systole/diagnostics/decision/explain';
 import { describeOwnConstraint } from '@systole/diagnostics/decision/own-constraints';
 import { describePlan, renderPlan } from '@systole/diagnostics/decision/plan';
 import { withBans } from '@systole/diagnostics/decision/prediction';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
-import { configuredNames } from '@systole/diagnostics/findings/part-names';
 import { postgresqlFindings } from '@systole/diagnostics/findings/postgresql';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import { refusalOfBrokenPromotion } from '@systole/diagnostics/questions/broken-promotions';

@@ -1,7 +1,7 @@
 /** Asks systemd on this machine what could interfere with the cluster's services, and adds what the other nodes report. */
 import { existsSync } from 'node:fs';
 import type { StatusReport, UnitHazard } from '@systole/api';
-import type { Cib } from '@systole/cib';
+import { type Cib, configuredNames } from '@systole/cib';
 import { unitServices } from '@systole/diagnostics/findings/service-units';
 import { inspectUnits } from '@systole/diagnostics/findings/unit-facts';
 import { type DescribedHazard, describeHazards, unitHazards } from '@systole/diagnostics/findings/unit-hazards';
@@ -29,5 +29,5 @@ export async function localHazards(cib: Cib, node: string): Promise<readonly Uni
 export async function clusterHazards(cib: Cib, { node, nodes }: StatusReport): Promise<readonly DescribedHazard[]> {
   const own = await localHazards(cib, node);
   const current = nodes.map((row) => (row.name === node ? { name: node, unitHazards: own } : row));
-  return describeHazards(current).filter(({ kind }) => kind !== 'stray');
+  return describeHazards(current, configuredNames(cib.configuration)).filter(({ kind }) => kind !== 'stray');
 }

@@ -118,6 +118,13 @@ export const service: Level = {
       run: async (context, args) => (await operate()).cleanUp(context, args),
     },
     {
+      word: 'refresh',
+      summary: 'check again where a service is running and installed, and clear its failures',
+      safety: { simulatedAs: 'refresh' },
+      arguments: [one('NAME', 'resource'), optional('NODE', 'node')],
+      run: async (context, args) => (await operate()).refresh(context, args),
+    },
+    {
       word: 'explain',
       summary: 'explain why a service runs where it does, or why it does not run',
       safety: 'read-only',

@@ -74,9 +74,9 @@ export function Service({ service }: Props): JSX.Element {
 /** A deploy or another change of this service, whoever has started it. */
 function Procedure({ service }: Props): JSX.Element | null {
   const { procedure: first, concurrent = {}, troubles } = useCluster().status;
-  const procedure = [first ?? [], Object.values(concurrent)].flat().find(({ command }) => {
+  const procedure = [first ?? [], Object.values(concurrent)].flat().find(({ command, startedAt }) => {
     const [level, , name] = command.split(' ');
-    const isActive = troubles.some(({ code, text }) => code === 'procedure.running' && text.includes(`"${command}"`));
+    const isActive = troubles.some(({ code, since }) => code === 'procedure.running' && since === startedAt * 1000);
     return isActive && level === 'service' && name === service.name;
   });
   if (procedure === undefined) return null;

@@ -1,7 +1,6 @@
 /** What the constraints that Systole creates for a service mean to its operator, who has not written them. */
 import { isOutsidePair, notSetUp } from '@systole/admission/lint/postgresql';
-import { type Configuration, constraintPurpose, temporaryConstraint } from '@systole/cib';
-import { configuredNames } from '../findings/part-names.ts';
+import { type Configuration, configuredNames, constraintPurpose, temporaryConstraint } from '@systole/cib';
 import { isPredictionBan } from './prediction.ts';
 
 /** Why the constraint `id` keeps a resource off a node. Undefined if its ID describes it best. */

@@ -1,5 +1,6 @@
 /** Problems that members report about their own machines: the state disk, name resolution and an outdated daemon. */
-import type { NodeRow, StatusReport, StatusFinding } from '@systole/api';
+import type { NodeRow, StatusFinding, StatusReport } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import { sh } from '@systole/kernel';
 import { describeHazards } from './unit-hazards.ts';
 
@@ -133,8 +134,8 @@ function updateFinding({
   ];
 }
 
-const strayFindings = (node: NodeRow): readonly StatusFinding[] =>
-  describeHazards([node])
+const strayFindings = (node: NodeRow, report: StatusReport): readonly StatusFinding[] =>
+  describeHazards([node], namesIn(report))
     .filter(({ kind }) => kind === 'stray')
     .map(({ resource, text, advice }) => ({
       code: 'resource.stray',
@@ -151,6 +152,6 @@ export const machineFindings = (report: StatusReport): readonly StatusFinding[] 
     ...warningFindings(node),
     ...nameFinding(node),
     ...updateFinding(node),
-    ...strayFindings(node),
+    ...strayFindings(node, report),
     ...(node.pendingRestart === undefined ? [] : [outdatedDaemon(node.name, node.pendingRestart)]),
   ]);

@@ -2,8 +2,6 @@
 import type { ResourceRow } from '@systole/api';
 import { type Configuration, configuredNames } from '@systole/cib';
 
-export { configuredNames };
-
 export function withPartNames(rows: readonly ResourceRow[], configuration: Configuration): readonly ResourceRow[] {
   const names = configuredNames(configuration);
   return rows.map((row) => {

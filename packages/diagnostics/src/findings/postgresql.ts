@@ -1,10 +1,9 @@
 /** Findings from the transient node attributes that `ocf:systole:pgsql` publishes about a PostgreSQL pair. */
 import { postgresqlPairs } from '@systole/admission/lint/postgresql';
 import type { StatusFinding, WeakPoint } from '@systole/api';
-import { allPrimitives, type Cib, unconditionalValues } from '@systole/cib';
+import { allPrimitives, type Cib, configuredNames, unconditionalValues } from '@systole/cib';
 import { listed, printable, sh } from '@systole/kernel';
 import { keptDataFindings } from './kept-data.ts';
-import { configuredNames } from './part-names.ts';
 
 interface Server {
   readonly resource: string;

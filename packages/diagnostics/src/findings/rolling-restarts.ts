@@ -1,5 +1,7 @@
 /** Reports the rolling restart of a hot standby: its progress, or why it has stopped and how to undo it. */
 import type { RollingRestart, StatusFinding, StatusReport } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
+import { commandFor, type ResourceNames } from '@systole/cib';
 import { listed, sh } from '@systole/kernel';
 
 const revertAdvice =
@@ -8,14 +10,20 @@ const revertAdvice =
 export const rollingRestartFindings = ({
   rollingRestarts = [],
   impairedStandbys = [],
-}: Pick<StatusReport, 'rollingRestarts' | 'impairedStandbys'>): readonly StatusFinding[] =>
+  resources = [],
+}: Partial<Pick<StatusReport, 'rollingRestarts' | 'impairedStandbys' | 'resources'>>): readonly StatusFinding[] =>
   rollingRestarts.map((roll) =>
-    findingOf(roll, impairedStandbys.find((one) => one.resource === roll.resource)?.waitsFor ?? []),
+    findingOf(
+      roll,
+      impairedStandbys.find((one) => one.resource === roll.resource)?.waitsFor ?? [],
+      namesIn({ resources }),
+    ),
   );
 
 function findingOf(
   { resource, state, isRequested, updated, outdated, failed, stall }: RollingRestart,
   waitsFor: readonly string[],
+  names: ResourceNames,
 ): StatusFinding {
   const subject = `the ${isRequested ? 'rolling restart' : 'change'} of ${resource}`;
   const applied = updated.length === 0 ? '' : `applied on ${listed(updated)}, `;
@@ -24,7 +32,7 @@ function findingOf(
   // The cluster removes a request as soon as it is idle, which it is during a pause or a stall.
   const cancelled = `the restart is being cancelled; fix the cause, and run it again: ${restart}`;
   const resumption = {
-    failed: `fix the cause, and continue with: ${sh`systole resource cleanup ${resource}`}`,
+    failed: `fix the cause, and continue with: ${commandFor(names, 'cleanup', resource)}`,
     unreachable: `fix the cause, and run: ${restart}; to continue anyway, add --force`,
     standbyCheck: 'fix the files, after which it continues by itself',
   }[stall?.reason ?? 'failed'];

@@ -3,6 +3,7 @@
  * `verify`, `resilience`, `cluster health`, `node reboot` and the recipes all use this one answer.
  */
 import type { NodeRow, UnitHazard } from '@systole/api';
+import { plainIds, type ResourceNames } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { hostsSessions } from '@systole/ra/unit-processes';
 import type { UnitService } from './service-units.ts';
@@ -133,14 +134,17 @@ export interface DescribedHazard extends UnitHazard {
 }
 
 /** Describes each hazard once, with the nodes that have it. */
-export function describeHazards(nodes: readonly Pick<NodeRow, 'name' | 'unitHazards'>[]): readonly DescribedHazard[] {
+export function describeHazards(
+  nodes: readonly Pick<NodeRow, 'name' | 'unitHazards'>[],
+  names = plainIds,
+): readonly DescribedHazard[] {
   const all = nodes.flatMap(({ name, unitHazards: hazards = [] }) => hazards.map((hazard) => ({ name, hazard })));
   const groups = Map.groupBy(all, ({ hazard: { kind, resource, unit, detail } }) =>
     [kind, resource, unit, detail].join(),
   );
   return [...groups.values()].flatMap((rows) =>
     rows.slice(0, 1).flatMap(({ hazard }) => {
-      const words = wordsFor(hazard, rows.map(({ name }) => name).join(', '));
+      const words = wordsFor(hazard, rows.map(({ name }) => name).join(', '), names);
       return words === undefined ? [] : [{ ...hazard, ...words }];
     }),
   );
@@ -150,52 +154,55 @@ export function describeHazards(nodes: readonly Pick<NodeRow, 'name' | 'unitHaza
 function wordsFor(
   { kind, resource, unit, detail = '' }: UnitHazard,
   nodes: string,
+  names: ResourceNames,
 ): Pick<DescribedHazard, 'text' | 'advice'> | undefined {
+  const name = names.of(resource);
+  const service = names.partOf(resource)?.service;
   switch (kind) {
     case 'boot':
       return {
-        text: `${detail === unit ? `${unit} is enabled` : `${detail} starts ${unit}`} at boot on ${nodes}, so a reboot would start a second copy of ${resource}`,
+        text: `${detail === unit ? `${unit} is enabled` : `${detail} starts ${unit}`} at boot on ${nodes}, so a reboot would start a second copy of ${name}`,
         advice: `on ${nodes}, run: ${sh`systemctl disable ${detail}`}`,
       };
     case 'trigger':
       return {
-        text: `${detail} can start ${unit} on ${nodes} at any time, which would be a second copy of ${resource}`,
+        text: `${detail} can start ${unit} on ${nodes} at any time, which would be a second copy of ${name}`,
         advice: `on ${nodes}, run: ${sh`systemctl disable --now ${detail}`}`,
       };
     case 'restart':
       return {
-        text: `${unit} runs with Restart=${detail} on ${nodes}, so systemd may hide crashes of ${resource} from the cluster`,
-        advice: `remove Restart= from the unit (${sh`systemctl cat ${unit}`}), or let the cluster start it: ${sh`systole resource restart ${resource}`}`,
+        text: `${unit} runs with Restart=${detail} on ${nodes}, so systemd may hide crashes of ${name} from the cluster`,
+        advice: `remove Restart= from the unit (${sh`systemctl cat ${unit}`}), or let the cluster start it: ${service === undefined ? sh`systole resource restart ${resource}` : sh`systole service deploy ${service}`}`,
       };
     case 'unwatched':
       return {
-        text: `${unit} has no process to watch on ${nodes} ("active (exited)"), so a failure of ${resource} would not be noticed`,
-        advice: `manage the unit that runs the server instead, or add a health check: ${sh`systole resource meta ${resource} set health-check`} URL`,
+        text: `${unit} has no process to watch on ${nodes} ("active (exited)"), so a failure of ${name} would not be noticed`,
+        advice: `manage the unit that runs the server instead, or add a health check: ${service === undefined ? sh`systole resource meta ${resource} set health-check` : sh`systole service set ${service} --check`} URL`,
       };
     case 'stopTimeout':
       return {
-        text: `${unit} has TimeoutStopSec=${detail} on ${nodes}, but the stop timeout of ${resource} is shorter, so a slow shutdown would be killed`,
-        advice: `raise the timeout of its stop operation (${sh`systole configure edit ${resource}`}), or lower TimeoutStopSec`,
+        text: `${unit} has TimeoutStopSec=${detail} on ${nodes}, but the stop timeout of ${name} is shorter, so a slow shutdown would be killed`,
+        advice: `raise the timeout of its stop operation (${service === undefined ? sh`systole configure edit ${resource}` : sh`systole service set ${service} --stop-timeout DURATION`}), or lower TimeoutStopSec`,
       };
     case 'persistent':
       return {
         text: persistentTimerWarning(unit, ` on ${nodes}`),
-        advice: `set Persistent=false (${sh`systemctl edit ${unit}`}), unless the job of ${resource} is safe to repeat`,
+        advice: `set Persistent=false (${sh`systemctl edit ${unit}`}), unless the job of ${name} is safe to repeat`,
       };
     case 'workers':
       return {
-        text: `${unit} has KillMode=${detail} on ${nodes}. When ${resource} stops, the cluster terminates its main process and workers, but not processes that detached into their own session after the start and listen on no port`,
+        text: `${unit} has KillMode=${detail} on ${nodes}. When ${name} stops, the cluster terminates its main process and workers, but not processes that detached into their own session after the start and listen on no port`,
         advice: `if those must stop too, set KillMode=mixed (${sh`systemctl edit ${unit}`})`,
       };
     case 'sessions':
       return {
-        text: `${unit} has KillMode=${detail} on ${nodes}. When ${resource} stops, the cluster terminates only its main process; sessions, jobs and containers keep running on that node`,
+        text: `${unit} has KillMode=${detail} on ${nodes}. When ${name} stops, the cluster terminates only its main process; sessions, jobs and containers keep running on that node`,
         advice: `if those must stop too, set KillMode=mixed (${sh`systemctl edit ${unit}`})`,
       };
     case 'stray':
       return {
-        text: `the health check of ${resource} passes on ${nodes}, where it is stopped, so a second copy may be running there`,
-        advice: `on ${nodes}, stop whatever responds, such as a container with a restart policy (docker ps); the cluster stops such a copy itself if ${resource} has prevent-external-start=true`,
+        text: `the health check of ${name} passes on ${nodes}, where it is stopped, so a second copy may be running there`,
+        advice: `on ${nodes}, stop whatever responds, such as a container with a restart policy (docker ps); the cluster stops such a copy itself if ${name} has prevent-external-start=true`,
       };
     default:
       return undefined;

@@ -1,6 +1,7 @@
 /** Reports the services and standbys that clients cannot reach, and notes those that have never been reached. */
 import type { ReachabilityRow, StatusFinding, StatusReport } from '@systole/api';
-import { describeUnreachable, type UnverifiedReason } from '@systole/cib';
+import { namesIn } from '@systole/api/resource-names';
+import { commandFor, describeUnreachable, type ResourceNames, type UnverifiedReason } from '@systole/cib';
 import { sh } from '@systole/kernel';
 
 export const unverifiedTexts: Readonly<Record<UnverifiedReason, string>> = {
@@ -21,7 +22,9 @@ export const unverifiedTexts: Readonly<Record<UnverifiedReason, string>> = {
 
 export const reachabilityFindings = ({
   reachability = [],
-}: Pick<StatusReport, 'reachability'>): readonly StatusFinding[] => reachability.flatMap(findingsOf);
+  resources,
+}: Pick<StatusReport, 'reachability' | 'resources'>): readonly StatusFinding[] =>
+  reachability.flatMap((row) => findingsOf(row, namesIn({ resources })));
 
 /**
  * Whether a finding only notes that client access is not verified. That may be intended and permanent, so it does not replace the
@@ -29,13 +32,13 @@ export const reachabilityFindings = ({
  */
 export const isUntestedNote = ({ code }: StatusFinding): boolean => code === 'service.unverified';
 
-function findingsOf(row: ReachabilityRow): readonly StatusFinding[] {
+function findingsOf(row: ReachabilityRow, names: ResourceNames): readonly StatusFinding[] {
   const { service, node, hasAddress } = row;
   const about = { resource: service, node };
   const turnOff = sh`systole resource meta ${service} set client-probes false`;
   if (row.state === 'unreachable') {
     const common = { about, cures: [], text: describeUnreachable(service, node, row), cause: row.cause };
-    const advice = `${unreachableFix(row)}; if the other nodes are not meant to connect, turn the probes off: ${turnOff}`;
+    const advice = `${unreachableFix(row, names)}; if the other nodes are not meant to connect, turn the probes off: ${turnOff}`;
     return row.isOutage === true
       ? [{ ...common, advice, code: 'service.unreachable', level: 'error' }]
       : [{ ...common, advice, code: 'instance.unreachable', level: 'warning' }];
@@ -44,7 +47,7 @@ function findingsOf(row: ReachabilityRow): readonly StatusFinding[] {
   const fixes: Partial<Record<UnverifiedReason, string>> = {
     'never-reached': `check the firewall on ${node}`,
     'no-port': 'give it a health check with a URL',
-    denied: `check the access rules of ${service} on ${node}, and the option host= of its health check; then run ${sh`systole resource cleanup ${service}`}`,
+    denied: `check the access rules of ${service} on ${node}, and the option host= of its health check; then run ${commandFor(names, 'cleanup', service)}`,
   };
   const fix = fixes[row.reason];
   if (fix === undefined) return [];
@@ -61,19 +64,17 @@ function findingsOf(row: ReachabilityRow): readonly StatusFinding[] {
   ];
 }
 
-export function unreachableFix({
-  service,
-  node,
-  reason,
-  isHeld,
-}: Extract<ReachabilityRow, { state: 'unreachable' }>): string {
+export function unreachableFix(
+  { service, node, reason, isHeld }: Extract<ReachabilityRow, { state: 'unreachable' }>,
+  names: ResourceNames,
+): string {
   const fix = {
     'not-listening': `make ${service} listen on all addresses on ${node}, and restart it`,
     'no-answer': `check the firewall on ${node}, and the addresses that ${service} listens on`,
     'http-error': `check the log of ${service} on ${node} for errors in requests from other hosts`,
   }[reason];
   if (isHeld !== true) return fix;
-  return `${fix}; ${node} is then still avoided for ten minutes or more, unless you run: ${sh`systole resource cleanup ${service}`}`;
+  return `${fix}; ${node} is then still avoided for ten minutes or more, unless you run: ${commandFor(names, 'cleanup', service)}`;
 }
 
 /** For the availability report, which counts only the complete loss of an address that has worked before. */

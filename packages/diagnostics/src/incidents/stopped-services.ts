@@ -1,5 +1,6 @@
 /** Incidents for services that should be running and have not failed, but that the cluster has not started or promoted. */
 import type { Incident, Remedy, StatusFinding } from '@systole/api';
+import { commandFor } from '@systole/cib';
 import { diagnosticText, sh } from '@systole/kernel';
 import { endStandby, removeConstraint, start } from '@systole/language/edits/remedies';
 import { awaitedDataNode } from '../findings/local-data.ts';
@@ -145,7 +146,7 @@ function obstacleOf(service: Service, findings: readonly StatusFinding[], situat
   if (failedProbes.length >= report.nodes.filter(({ state, standby }) => state === 'online' && standby !== true).length)
     return {
       reason: `${subject} could not be probed on any node`,
-      advice: `fix this on the nodes, then run: ${sh`systole resource refresh ${service.name}`}`,
+      advice: `fix this on the nodes, then run: ${commandFor(names, 'refresh', service.name)}`,
     };
   if (ticket === undefined) return antiColocationOf(service, situation);
   return { reason: `this site has lost ticket ${ticket}, or cannot use it`, advice: finding?.advice };

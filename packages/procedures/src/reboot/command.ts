@@ -1,6 +1,5 @@
 /** The command's part of `systole node reboot`: it takes the turn, runs the update, and takes its machine or daemon down. */
-import { type Cib, diff, type Procedure } from '@systole/cib';
-import { configuredNames } from '@systole/diagnostics/findings/part-names';
+import { type Cib, configuredNames, diff, type Procedure } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { call, type Observation, type Restart, type Steps } from '../host.ts';
 import { type ClusterFacts, firstOf, obstaclesTo } from '../obstacles.ts';

@@ -6,7 +6,7 @@
  * its checks pass.
  */
 import type { StandbyProblem } from '@systole/api';
-import { type Cib, type Procedure, withProcedure } from '@systole/cib';
+import { type Cib, commandFor, configuredNames, type Procedure, withProcedure } from '@systole/cib';
 import { formatDuration } from '@systole/kernel';
 import type { ClusterState } from '@systole/pe';
 import { type ClusterFacts, firstOf, isOnlyWarning, obstaclesTo } from '../obstacles.ts';
@@ -195,11 +195,12 @@ function afterSync({ cib, present: { now }, procedure, state }: Reboot): Cib | u
   const { redundancy, since } = dataOf(procedure);
   const failures = [...(state.nodeByName.get(node)?.failures ?? [])].filter(([name]) => !wasDown(procedure, name));
   const [failed] = failures.find(([, all]) => all.some((one) => one.count > 0 && one.lastFailure >= startedAt)) ?? [];
+  const names = configuredNames(cib.configuration);
   if (failed !== undefined)
     return failProcedure(
       cib,
       procedure,
-      `${failed} failed on ${node}; repair it, then run: systole resource cleanup ${failed}`,
+      `${names.of(failed)} failed on ${node}; repair it, then run: ${commandFor(names, 'cleanup', failed)}`,
     );
   const isRestored = missingRedundancy(redundancy, state) === undefined;
   if (isRestored === (since === undefined))

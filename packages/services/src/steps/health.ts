@@ -1,6 +1,5 @@
 /** Waits until the cluster has started a new or changed service by itself, and explains a failure. */
-import { digestOf, reasonCodes } from '@systole/cib';
-import { configuredNames } from '@systole/diagnostics/findings/part-names';
+import { configuredNames, digestOf, reasonCodes } from '@systole/cib';
 import { defined, SystoleError } from '@systole/kernel';
 import { type Failure, progressOf } from '@systole/procedures/driven-record';
 import type { Reply } from '@systole/procedures/driven-requests';

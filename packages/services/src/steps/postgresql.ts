@@ -1,6 +1,5 @@
 /** The steps of `postgresql setup`, `rotate-password` and `encrypt`. */
-import { type Change, type Procedure, resourceIdOf } from '@systole/cib';
-import { configuredNames } from '@systole/diagnostics/findings/part-names';
+import { type Change, configuredNames, type Procedure, resourceIdOf } from '@systole/cib';
 import type { Draft } from '@systole/language/draft/draft';
 import type { Item } from '@systole/language/model/items';
 import { readValues, withValue } from '@systole/language/model/values';
@@ -171,7 +170,7 @@ export function repairSteps({ servers, restarts }: PairRepair): readonly Step[] 
   const setRole = (role?: string) =>
     editing((draft) => draft.update(withValue(draft.need(restarts), 'meta', 'target-role', role)));
   const resources = servers.map(({ input }) => input.resource);
-  const remains = `To start the database again, run "systole resource start ${restarts}".`;
+  const remains = `To start the database again, run "systole service start ${restarts}".`;
   return [
     ...repairs,
     { text, edit: setRole('Stopped'), remains },

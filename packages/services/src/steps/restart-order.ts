@@ -21,7 +21,7 @@ export function needRestartable(state: ClusterState, { name, servers }: ServiceP
   if (rows.some(({ managed }) => !managed))
     throw refused(`${name} is unmanaged, blocked or in maintenance; see systole status`);
   if (rows.some(({ flags }) => flags.includes('disabled')))
-    throw refused(`${name} is stopped; start it with: ${sh`systole resource start ${name}`}`);
+    throw refused(`${name} is stopped; start it with: ${sh`systole service start ${name}`}`);
   needStartable(state, name);
 }
 

@@ -1,7 +1,7 @@
 /** Databases whose health check has found files, such as a binary log, outside the storage that moves with them. */
 import type { Loss, LossProblem } from '@systole/api';
+import { configuredNames } from '@systole/cib';
 import { degradedResources } from '@systole/crm';
-import { configuredNames } from '@systole/diagnostics/findings/part-names';
 import { printable } from '@systole/kernel';
 import type { LossFacts } from './loss-facts.ts';
 

@@ -1,7 +1,7 @@
 /** Determines which resources could not start on which nodes, from the probes and the nodes' own checks. */
 import type { WeakPoint } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
-import { type Cib, describeUnreachable, reachabilityIn, resourceIdOf } from '@systole/cib';
+import { type Cib, commandFor, configuredNames, describeUnreachable, reachabilityIn, resourceIdOf } from '@systole/cib';
 import { standbysWithoutLibraries } from '@systole/diagnostics/findings/postgresql';
 import { unreachableFix } from '@systole/diagnostics/findings/unreachable-services';
 import { sh } from '@systole/kernel';
@@ -99,7 +99,7 @@ const unreachableStandbys = (cib: Cib): readonly Missing[] =>
     const { service, node, cause } = verdict;
     const failedCheck = {
       text: `${describeUnreachable(service, node, verdict)}: ${cause}`,
-      fix: unreachableFix(verdict),
+      fix: unreachableFix(verdict, configuredNames(cib.configuration)),
     };
     const { addresses = [], isCloned = false } =
       serviceDefinitions(cib.configuration).find(({ name }) => name === service) ?? {};
@@ -114,7 +114,7 @@ const repeatedStarts = ({ resources, failures }: LossFacts['report']): readonly 
     const isStarting = rows.some(({ role, nodes }) => role === 'Starting' && nodes.includes(node));
     if (operation !== 'start' || !isStarting || rows.length < 2) return [];
     const text = `${namesIn({ resources }).of(resource)} failed to start on ${node}, and its retry has not succeeded yet`;
-    const fix = `fix the failure on ${node}; for details, run: ${sh`systole resource logs ${resource}`}`;
+    const fix = `fix the failure on ${node}; for details, run: ${commandFor(namesIn({ resources }), 'logs', resource)}`;
     return [{ resource, node, failedCheck: { text, fix } }];
   });
 

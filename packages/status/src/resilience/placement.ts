@@ -160,8 +160,9 @@ function fixFor(facts: LossFacts, lost: string, cause: StrandedCause, absent: re
   if (first?.failedCheck !== undefined) return first.failedCheck.fix;
   if (first !== undefined) {
     const nodes = listed(absent.filter(({ what }) => what === first.what).map(({ node }) => node));
-    const refresh = first.isProbed === true ? `, then run: ${sh`systole resource refresh ${resource}`}` : '';
-    return `install ${first.what ?? `the agent and software of ${resource}`} on ${nodes}${refresh}`;
+    const refresh =
+      first.isProbed === true ? `, then run: ${commandFor(namesIn(facts.report), 'refresh', resource)}` : '';
+    return `install ${first.what ?? `the agent and software of ${namesIn(facts.report).of(resource)}`} on ${nodes}${refresh}`;
   }
   const unavailable = facts.report.nodes.find(
     ({ name, state, standby = false, maintenance = false, standbyByFailure = false }) =>

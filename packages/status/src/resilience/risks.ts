@@ -9,6 +9,7 @@ import {
   type Cib,
   clusterOption,
   clusterRecoveryClass,
+  configuredNames,
   hasSelfHealingDefault,
   volumesOf,
   watchdogTimeoutMs,
@@ -88,9 +89,9 @@ function unfenceableOfflineNodes(facts: LossFacts): readonly WeakPoint[] {
 }
 
 /** A stop that is cut short, or a repeated job, causes neither an outage nor a second copy, so only `verify` reports it. */
-function unitRisks({ readiness }: LossFacts): readonly WeakPoint[] {
+function unitRisks({ readiness, cib }: LossFacts): readonly WeakPoint[] {
   const byNode = [...readiness].map(([name, { unitHazards = [] }]) => ({ name, unitHazards }));
-  return describeHazards(byNode)
+  return describeHazards(byNode, configuredNames(cib.configuration))
     .filter((hazard) => hazard.kind !== 'stopTimeout' && hazard.kind !== 'persistent' && !isInformational(hazard))
     .map(({ text, advice }) => ({ text, fix: advice }));
 }

@@ -51,7 +51,7 @@ function failureOf({ resource, name, primitives, node, failure }: NodeResult): r
   const [text, fix] =
     kind === 'command'
       ? [`the standby check of ${name} fails on ${node}`, `repair ${name} on ${node}`]
-      : [`the files of ${name} cannot be compared on ${node}`, `correct standby-files of ${resource}`];
+      : [`the files of ${name} cannot be compared on ${node}`, `correct standby-files of ${name}`];
   return [{ kind, resource, primitives, node, text: printable(`${text}: ${failure.text}`), fix: `${fix}, ${recheck}` }];
 }
 
@@ -118,7 +118,7 @@ function driftAmong(
     const more = others.length === 0 ? '' : ` (and ${counted(others.length, 'more file')} of ${name})`;
     const fix =
       own === reference
-        ? `create the file on ${node}, or correct standby-files of ${resource}`
+        ? `create the file on ${node}, or correct standby-files of ${name}`
         : `make the files of ${name} the same on ${node} and ${reference.node}${hasNewerFiles(own, reference) ? ` (${node} has the newer ones)` : ''}`;
     return {
       kind: 'files',

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import process from 'node:process';
 import type { StatusReport } from '@systole/api';
-import type { Cib } from '@systole/cib';
+import { type Cib, configuredNames } from '@systole/cib';
 import { unitServices } from '@systole/diagnostics/findings/service-units';
 import { type DescribedHazard, describeHazards } from '@systole/diagnostics/findings/unit-hazards';
 import { type Ran, runFileSync } from '@systole/machine/system/run-file';
@@ -44,9 +44,10 @@ export async function otherStarters(
   cib: Cib,
   { node, resources, timeZone = 'UTC' }: StatusReport,
 ): Promise<{ readonly problem: string | undefined; readonly warnings: readonly string[] }> {
-  const hazards = describeHazards([{ name: node, unitHazards: await localHazards(cib, node) }]).filter(
-    ({ kind }) => kind === 'boot' || kind === 'trigger',
-  );
+  const hazards = describeHazards(
+    [{ name: node, unitHazards: await localHazards(cib, node) }],
+    configuredNames(cib.configuration),
+  ).filter(({ kind }) => kind === 'boot' || kind === 'trigger');
   const services = unitServices(cib, node, { now: Date.now(), timeZone });
   const certain = hazards.find(({ kind, resource, detail = '' }) => {
     const isOwnUnit = services.some(({ id, units }) => id === resource && units.includes(detail));

@@ -207,7 +207,12 @@ async function setManaged(context: Context, word: string, ids: readonly string[]
 export const cleanUp = (context: Context, args: readonly string[]): Promise<void> => clearHistory(context, args, false);
 export const refresh = (context: Context, args: readonly string[]): Promise<void> => clearHistory(context, args, true);
 
-async function clearHistory(context: Context, args: readonly string[], isWhole: boolean): Promise<void> {
+export async function clearHistory(
+  context: Context,
+  args: readonly string[],
+  isWhole: boolean,
+  scope: 'service' | 'resource' = isWhole ? 'resource' : 'service',
+): Promise<void> {
   const [given, node] = args;
   const report = await context.client.status();
   const { nodes, resources, failures } = report;
@@ -227,7 +232,7 @@ async function clearHistory(context: Context, args: readonly string[], isWhole: 
   const where = isNode ? given : node;
   const rows = resource === undefined ? resources : isGuest ? [] : rowsOf(resources, resource);
   const ids = resource === undefined || isGuest ? [resource] : [...new Set(rows.map((row) => row.id))];
-  for (const target of cleanUpTargets(resources, { resource, node: where }, isWhole ? 'resource' : 'service'))
+  for (const target of cleanUpTargets(resources, { resource, node: where }, scope))
     await context.client.cleanUp({ isWhole, ...target });
   for (const { name } of nodes.filter(({ state }) => state === 'offline')) {
     const kept = rows.filter((row) => row.nodes.includes(name) && (where ?? name) === name).map((row) => row.id);

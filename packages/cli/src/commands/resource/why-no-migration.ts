@@ -1,7 +1,6 @@
 /** Explains why a move would stop and start a resource instead of live-migrating it. */
 import { present } from '../../host/time-zone.ts';
-import { type Cib, policyInput, resourceIdOf } from '@systole/cib';
-import { configuredNames } from '@systole/diagnostics/findings/part-names';
+import { type Cib, configuredNames, policyInput, resourceIdOf } from '@systole/cib';
 import { type PrimitiveInstance, schedule, summarize } from '@systole/pe';
 import { type AgentDescription, formatAgentName } from '@systole/ra';
 

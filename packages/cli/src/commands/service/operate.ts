@@ -1,4 +1,4 @@
-/** `systole service start`, `stop`, `move`, `clear` and `cleanup`: the resource commands, for a whole service. */
+/** `systole service start`, `stop`, `move`, `clear`, `cleanup` and `refresh`: the resource commands, for a whole service. */
 import type { ServiceParts } from '@systole/cib';
 import { started, stopped, subjectsOf } from '@systole/diagnostics/outcome/wanted-state';
 import { Draft } from '@systole/language/draft/draft';
@@ -50,4 +50,9 @@ export const clear: Command = async (context, args) => {
 export const cleanUp: Command = async (context, args) => {
   if (args[0] !== undefined) await partsOf(context, args[0]);
   await (await import('../resource/resource.ts')).cleanUp(context, args);
+};
+
+export const refresh: Command = async (context, args) => {
+  await partsOf(context, args[0] ?? '');
+  await (await import('../resource/resource.ts')).clearHistory(context, args, true, 'service');
 };

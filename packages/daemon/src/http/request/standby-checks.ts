@@ -1,7 +1,6 @@
 /** Has all members run their standby checks, compares the results and publishes the problems. */
 import type { Gathered, ResiliencePreviewRequest, StandbyProblem } from '@systole/api';
-import { type Configuration, factByNode, factUpdate, stated } from '@systole/cib';
-import { configuredNames } from '@systole/diagnostics/findings/part-names';
+import { type Configuration, configuredNames, factByNode, factUpdate, stated } from '@systole/cib';
 import { promotionRisks } from '@systole/diagnostics/findings/postgresql';
 import type { Logger } from '@systole/linux/system/log';
 import { stateOf } from '@systole/procedures/services';
