@@ -154,6 +154,7 @@ const situations: Readonly<Record<string, Situation>> = {
   'a node is lost': ({ nodes }) => nodes.crash('n2'),
   'quorum is lost': ({ nodes }) => ['n2', 'n3'].forEach((node) => nodes.crash(node)),
   'the nodes with the data are in standby': after('node standby n1 n2'),
+  'a move has finished': after('service move web n2'),
   'a move is kept': after('--wait service move web n2 keep'),
   'a move is impossible': after('service move wiki n3'),
   'a service has been moved away for an hour': after('--wait service move jobs 1h'),

@@ -2,7 +2,8 @@
 import type { OperationRecord } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { notedCause } from '../src/index.ts';
-import { fencingCause } from '../src/status/fencing-causes.ts';
+import { causeNote, fencingCause } from '../src/status/fencing-causes.ts';
+import { withAttributes } from '../src/status/node-state.ts';
 import { action, Bus, transition } from './bus.ts';
 
 const agent = { class: 'ocf', provider: 'systole', type: 'dummy' } as const;
@@ -47,11 +48,7 @@ test.each([
     },
     'the stop of db failed: timed out',
   ],
-  [
-    'it was lost',
-    (bus: Bus) => bus.view(['alpha', 'beta']),
-    'it was lost without shutting down, and its resources may still be running',
-  ],
+  ['it was lost', (bus: Bus) => bus.view(['alpha', 'beta']), 'it was lost without shutting down'],
   ['the policy engine gave a reason', () => undefined, 'it was asked for'],
 ])('the remaining members report that %s', (_, prepare, cause) => {
   const bus = fencing(prepare);
@@ -66,6 +63,10 @@ test('the next DC knows why its predecessor was fenced, not only that it was los
   const bus = fencing(() => undefined);
   bus.view(['alpha', 'beta']);
   const at = 1_700_000_000_000;
-  expect(fencingCause(bus.cib('beta'), 'gamma', at + 1000)).toBe('it was asked for');
-  expect(fencingCause(bus.cib('beta'), 'gamma', at + 3_600_000)).toContain('it was lost');
+  expect(fencingCause(bus.cib('beta'), 'gamma', at + 1000).text).toBe('it was asked for');
+  expect(fencingCause(bus.cib('beta'), 'gamma', at + 3_600_000).text).toContain('it was lost');
+  // The node's history has no failure, so a noted one belongs to an earlier fencing.
+  const stale = causeNote('gamma', { text: 'any words', isFailure: true }, at);
+  const noted = ['alpha', 'beta'].reduce((cib, node) => withAttributes(cib, node, stale), bus.cib('beta'));
+  expect(fencingCause(noted, 'gamma', at + 1000).text).toContain('it was lost');
 });

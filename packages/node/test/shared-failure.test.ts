@@ -1,4 +1,13 @@
-import { type Cib, type Clone, emptyCib, healthName, type NodeState, type OperationRecord } from '@systole/cib';
+import {
+  type Cib,
+  type Clone,
+  emptyCib,
+  healthName,
+  type NodeState,
+  type OperationRecord,
+  reasonCodeName,
+  reasonCodes,
+} from '@systole/cib';
 import { epoch } from '@systole/kernel';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -7,6 +16,7 @@ import { isFailureShared } from '../src/routing/shared-failure.ts';
 const nowS = 1_800_000_000;
 const agent = { class: 'systemd', type: 'nginx' };
 const parts = { agent, meta: [], parameters: [], utilization: [], operations: { list: [] } };
+/** As a member of the previous release reports it, without a code. */
 const error = 'health check failed: status 502';
 
 function record(
@@ -32,7 +42,9 @@ function record(
 
 const start = record('last_0', 'start', 1, 900);
 const monitor = (agoS: number, more?: Partial<OperationRecord>) => record('monitor_2000', 'monitor', 2, agoS, more);
-const marked = (health: string, exitReason = error) => ({ exitReason, other: { [healthName]: health } });
+const marked = (health: string, code: string = reasonCodes.checkFailed) => ({
+  other: { [healthName]: health, [reasonCodeName]: code },
+});
 const failure = (agoS: number) => record('last_failure_0', 'monitor', 2, agoS, { exitCode: 1, exitReason: error });
 const stop = record('last_0', 'stop', 3, 1);
 
@@ -40,7 +52,7 @@ const histories = {
   passing: [start, monitor(900)],
   justPassing: [start, monitor(3)],
   failing: [start, monitor(12, marked('failing'))],
-  hung: [start, monitor(12, marked('failing', 'health check failed: no answer in 5000 ms'))],
+  hung: [start, monitor(12, marked('failing', reasonCodes.checkTimedOut))],
   failed: [start, monitor(12, marked('failing')), failure(1)],
   restarting: [failure(2), stop],
   unhealthy: [failure(4000), record('last_0', 'start', 4, 3990, marked('unhealthy'))],

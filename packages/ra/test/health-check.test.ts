@@ -63,5 +63,5 @@ test('a killed command that is only slow to exit is not blamed on storage', asyn
   const exit = runProgram(['sleep', '1000'], 1000);
   // Both timers expire before the exit is noticed, as on an overloaded machine.
   vi.advanceTimersByTime(1000 + killGraceMs);
-  expect(await exit).toEqual({ code: undefined, why: 'no answer in 1000 ms' });
+  expect(await exit).toEqual({ code: undefined, why: 'no answer in 1000 ms', hasTimedOut: true });
 });

@@ -191,7 +191,7 @@ export class ResilienceMonitor {
     const partial = summarize(await analyzeLosses(facts, () => Promise.resolve(noneStranded)), facts);
     return partial.state === 'degraded'
       ? { ...partial, losses: partial.losses.filter(({ isSurvived }) => !isSurvived) }
-      : unknownResilience('the analysis is still running; run "systole resilience" to wait for it');
+      : unknownResilience('the analysis is still running; see systole resilience');
   }
 
   /** How a node could be fenced, other than by the devices that this member may use. */

@@ -2,13 +2,14 @@
  * The result of a hot standby's `standby-check` beside a running instance, which a rolling restart waits for before it stops that
  * instance. A node publishes results only once the check has passed there, because some checks cannot pass while the service runs.
  */
+import { nodeFacts } from '../configuration/node-facts.ts';
 import { pendingOperations, withoutOperations } from '../configuration/pending-operations.ts';
 import type { Configuration } from '../model/configuration.ts';
 import { resourcesWithin } from '../model/resources.ts';
 import { contentDigest } from './digest.ts';
 
 /** Followed by the id of the clone. */
-export const restartCheckPrefix = '#restart-check-';
+export const restartCheckPrefix = nodeFacts.restartCheck.name;
 
 /** Identifies the changes that a check has followed, so that no earlier result is mistaken for a current one. */
 export interface CheckedChange {

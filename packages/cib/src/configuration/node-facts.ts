@@ -1,5 +1,4 @@
 /** The facts that the daemons publish in transient node attributes. `published-facts.ts` writes and reads them. */
-import { restartCheckPrefix } from '../changes/restart-checks.ts';
 import { formatLeases, type Lease, parseLeases } from '../model/leases.ts';
 import { type FactSchema, fields, flag, json, text, time } from './fact-schemas.ts';
 import { type AddressHold, type LinkProblem, linkProblemKinds } from './floating-addresses.ts';
@@ -77,7 +76,8 @@ export const nodeFacts = {
   localData: { name: '#local-data-', schema: time, replans: true },
   /** Whether clients can reach the node's instance of a service. */
   reachability: { name: '#reachability-', schema: json(isVerdict), replans: true },
-  restartCheck: { name: restartCheckPrefix, schema: text, replans: true },
+  /** The result of a standby check that a rolling restart waits for. */
+  restartCheck: { name: '#restart-check-', schema: text, replans: true },
 
   diskHealth: {
     name: '#disk-health',

@@ -1,7 +1,9 @@
 import type { EventRow } from '@systole/api';
+import { ResourceNames } from '@systole/api/resource-names';
+import { epoch } from '@systole/kernel';
 import { expect, test } from 'vitest';
 import { measure } from '../../src/history/availability.ts';
-import { chooseTransition, mergeTimelines, tagsOf, transitionsIn } from '../../src/history/timeline.ts';
+import { chooseTransition, concerns, mergeTimelines, tagsOf, transitionsIn } from '../../src/history/timeline.ts';
 
 const row = (number: number, at: number, event: string, text: string, fields: EventRow['fields'] = {}): EventRow => ({
   number,
@@ -118,4 +120,23 @@ test('tags a transition with what it involved, and with any failure', () => {
   const failed = { ...row(1, 0, 'operation.done', '', { resource: 'web', node: 'n1', operation: 'start' }) };
   expect(tagsOf([failed, failed])).toEqual(['n1', 'start', 'web']);
   expect(tagsOf([{ ...failed, level: 'error' }])).toContain('error');
+});
+
+test('the name of a service selects the events of its parts, and the ID of a part only its own', () => {
+  const names = new ResourceNames([
+    { id: 'address', partOf: { service: 'database', kind: 'address', name: 'address' } },
+  ]);
+  const about = (resource: string, text: string) =>
+    ({
+      number: 1,
+      at: epoch(0),
+      level: 'info',
+      subsystem: 'crm',
+      event: 'operation.done',
+      text,
+      fields: { resource },
+    }) as const;
+  const rows = [about('address', 'start of address on n1 done'), about('web-ip', "start of web's address on n1 done")];
+  for (const word of ['database', 'address'])
+    expect(rows.map((row) => concerns(row, word, names))).toEqual([true, false]);
 });

@@ -7,6 +7,7 @@
 import type { WaitingAction } from '@systole/api';
 import {
   type Configuration,
+  configuredNames,
   diff,
   type PendingOperation,
   pendingOperations,
@@ -152,7 +153,12 @@ export class OperationFinisher {
   /** Removing these elements restores a configuration that was admitted, so it bypasses admission control. */
   #send({ kind, resources }: PendingOperation, configuration: Configuration): void {
     const { cib } = this.#crm;
-    const command = ['resource', kind, ...resources.slice(0, 1), '(done)'].join(' ');
+    const [id] = resources;
+    const words =
+      kind === 'move' && id !== undefined
+        ? configuredNames(cib.configuration).command(kind, id)
+        : ['resource', kind, ...resources.slice(0, 1)];
+    const command = [...words, '(done)'].join(' ');
     const change = diff(cib, { ...cib, configuration });
     const request = { type: 'change', change, user: clusterAuthor, command } as const;
     this.#context.enqueue({ for: 'crm', input: { type: 'request', requestId, request } });

@@ -49,8 +49,16 @@ describe('a check', () => {
 
   test('fails at its timeout', async () => {
     const address = await listen(createServer(() => undefined));
-    expect(await perform(check('smtp'), address)).toEqual({ ok: false, reason: 'no answer in 300 ms' });
-    expect(await perform(check('http'), address)).toEqual({ ok: false, reason: 'no answer in 300 ms' });
+    expect(await perform(check('smtp'), address)).toEqual({
+      ok: false,
+      reason: 'no answer in 300 ms',
+      hasTimedOut: true,
+    });
+    expect(await perform(check('http'), address)).toEqual({
+      ok: false,
+      reason: 'no answer in 300 ms',
+      hasTimedOut: true,
+    });
   });
 
   test('over SMTP sends HELO and QUIT', async () => {

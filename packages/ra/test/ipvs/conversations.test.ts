@@ -207,7 +207,11 @@ describe('a check over UDP', () => {
   test('udp accepts a timeout unless it expects a response, and never accepts a refusal', async () => {
     const mute = await answer(() => undefined);
     expect(await perform(check('udp'), mute)).toMatchObject({ ok: true });
-    expect(await perform(check('udp expect=x'), mute)).toEqual({ ok: false, reason: 'no answer in 400 ms' });
+    expect(await perform(check('udp expect=x'), mute)).toEqual({
+      ok: false,
+      reason: 'no answer in 400 ms',
+      hasTimedOut: true,
+    });
     expect(await perform(check('udp send=x'), '127.0.0.1:9')).toMatchObject({ ok: false });
     const echo = await answer((question) => question);
     expect(await perform(check(String.raw`udp send=\x01\xffgo expect=go$`), echo)).toMatchObject({ ok: true });
