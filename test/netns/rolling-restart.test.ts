@@ -64,7 +64,7 @@ describe('a rolling restart', skipIf(tooSlow, notHere, needs('python3').unmet), 
     }
     const holder = await cluster.runsOn('address');
     expect(await stalling('invalid', /the standby check of web fails on n\d/u)).toBe(0);
-    expect(await stalling('local', /web is unreachable on n\d: .*connection refused/u)).toBe(1);
+    expect(await stalling('local', /web is unreachable on n\d: it listens on 127\.0\.0\.1:8080/u)).toBe(1);
     expect(await cluster.runsOn('address')).toBe(holder);
     expect(await withoutOutage(() => lab.systole('n2', 'service', 'deploy', 'web', '--min-uptime=1s'))).toBe(3);
 
