@@ -295,6 +295,12 @@ describe('a service that runs on one node at a time', () => {
     expect(deploy(cluster, '*')).toEqual({ stopped: ['n2'] });
   });
 
+  test('is deployed if it has never listened on its address, and its probes are off', () => {
+    const cluster = single('client-probes=false');
+    cluster.sockets = () => [{ protocol: 'tcp', address: '127.0.0.1', port: 443 }];
+    expect(deploy(cluster, '127.0.0.1')).toEqual({ stopped: ['n2'] });
+  });
+
   test('fails a deploy that moves one of its ports to localhost', () => {
     const cluster = single();
     cluster.sockets = () => [80, 443].map((port) => ({ protocol: 'tcp', address: '*', port }));

@@ -518,9 +518,14 @@ test('another program on the address does not hide that a service has stopped li
   expect(cluster.verdict('n1')).toMatchObject({ reason: 'not-listening', isOutage: true });
 });
 
-test('a container that publishes its checked port only on localhost is unreachable', () => {
-  const published = { sockets: () => undefined, otherSockets: [tcp('127.0.0.1')], connect: () => 'refused' as const };
-  expect(Object.assign(new Cluster(2, checked), published).run(30).verdict('n1')).toMatchObject({
-    reason: 'not-listening',
-  });
-});
+test.for([
+  [true, 'not-listening'],
+  [false, 'never-reached'],
+] as const)(
+  'a container that has only ever published its checked port on localhost fails its first test: %s',
+  ([isUnderTest, reason]) => {
+    const published = { sockets: () => undefined, otherSockets: [tcp('127.0.0.1')], connect: () => 'refused' as const };
+    const cluster = Object.assign(new Cluster(2, { ...checked, isUnderTest }), published);
+    expect(cluster.run(30).verdict('n1')).toMatchObject({ reason });
+  },
+);

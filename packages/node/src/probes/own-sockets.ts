@@ -54,6 +54,8 @@ export class OwnSockets {
   /** The configured ports that have been open to clients. Any other may be private on purpose. */
   readonly #publicPorts = new Set<number>();
   #hasListened = false;
+  /** The probes have begun for a procedure, such as the one that adds the service, and it has not ended. */
+  #isFirstTest = true;
   #hasListenedInRun = false;
   /** Consecutive readings without a socket for the floating address. */
   #misses = 0;
@@ -178,7 +180,11 @@ export class OwnSockets {
 
   end(id: number, given: SocketReading, service: ProbedService, now: number): void {
     if (id !== this.#pending) return;
-    const reading = withConfiguredPorts(given, service);
+    this.#isFirstTest &&= service.isUnderTest === true;
+    const assumed = withConfiguredPorts(given, service);
+    // A checked port that has never been public may belong to a helper of a service that the kernel serves.
+    const isPublic = this.#hasListened || service.addresses.some(({ ip }) => answersOn(assumed.sockets ?? [], ip));
+    const reading = isPublic || this.#isFirstTest ? assumed : given;
     this.#pending = undefined;
     this.#reading = reading;
     this.#readAt = now;

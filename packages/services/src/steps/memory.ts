@@ -8,7 +8,7 @@ export interface Baseline {
   readonly ports: readonly string[];
   /** The nodes whose instance failed its clients. */
   readonly failing: readonly string[];
-  /** The instance that had the address was unreachable, at least in part. */
+  /** The instance that had the address was unreachable, at least in part, or had no verdict yet. */
   readonly wasUnreachable: boolean;
 }
 

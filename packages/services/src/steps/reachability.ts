@@ -98,7 +98,7 @@ export const recordingBaseline = (endpoints: Endpoints): ServiceAction =>
       addresses: endpoints.addresses,
       ports: holders.flatMap(({ scope }) => scope?.ports ?? []),
       failing: all.filter(failsClients).map(({ node }) => node),
-      wasUnreachable: holders.some(({ state }) => state === 'unreachable'),
+      wasUnreachable: holders.some((one) => one.state === 'unreachable' || isPendingVerdict(one)),
     };
     return { ...done, memory: { baseline } };
   });
