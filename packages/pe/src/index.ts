@@ -35,7 +35,7 @@ export { isHotStandby, passesCheck } from './observe/hot-standby.ts';
 export { hotStandbysIn, laterChanges, reportRolls, type RollReport } from './explain/roll-report.ts';
 export { describeStall, testReachability } from './rolling/instance-tests.ts';
 export { originOf } from './observe/standby-revisions.ts';
-export { nodesAwaitingRestart } from './rolling/requests.ts';
+export { nodesAwaitingRestart } from './observe/restart-requests.ts';
 export { impactOf } from './rolling/rolls.ts';
 export { impairedStandbysIn, startBlockers } from './explain/standby-report.ts';
 export { readClusterState } from './observe/read-cluster-state.ts';

@@ -155,13 +155,20 @@ export const describeProcedure = ({ command, user, holder }: Procedure): string 
 /** Whether the daemons have ended a procedure, and keep it only until its command has read its logs. */
 export const hasEnded = (procedure: Procedure): boolean => storedProgress(procedure).hasEnded === true;
 
+/** The services on which a procedure has asked the client probes for verdicts. The request is part of its progress, so it cannot outlive it. */
+export const servicesUnderTest = ({ status }: Cib): readonly string[] =>
+  proceduresIn(status).flatMap((procedure) => {
+    const { memory } = storedProgress(procedure);
+    return hasEnded(procedure) || procedure.failure !== undefined ? [] : (memory?.probed ?? []);
+  });
+
 interface StoredProgress {
   readonly hasEnded?: true;
   readonly memory?: { readonly probed?: string };
 }
 
 /** The fields of a procedure's progress that concern the rest of the cluster. */
-export function storedProgress({ data }: Procedure): StoredProgress {
+function storedProgress({ data }: Procedure): StoredProgress {
   try {
     return (JSON.parse(data?.['progress'] ?? '{}') as StoredProgress | null) ?? {};
   } catch {

@@ -2,8 +2,6 @@
  * Whether clients can reach an instance of a service. Its own node decides that from its sockets and the other members' probes,
  * and publishes the verdict in a transient attribute. The policy engine, the status and the alerts only read it.
  */
-import { proceduresIn, storedProgress } from '../changes/turn.ts';
-import type { Cib } from '../model/cib.ts';
 
 /**
  * - `pending`: the probes have no result yet.
@@ -100,9 +98,3 @@ export const failsClients = (verdict: Reachability | undefined): verdict is Unre
 /** The impact, as one phrase. */
 export const describeUnreachable = (service: string, node: string, { isOutage }: Unreachable): string =>
   isOutage === true ? `clients cannot connect to ${service} on ${node}` : `${service} is unreachable on ${node}`;
-/** The services on which a procedure has asked for verdicts. The request is part of its progress, so it cannot outlive it. */
-export const servicesUnderTest = ({ status }: Cib): readonly string[] =>
-  proceduresIn(status).flatMap((procedure) => {
-    const { hasEnded, memory } = storedProgress(procedure);
-    return hasEnded === true || procedure.failure !== undefined ? [] : (memory?.probed ?? []);
-  });

@@ -15,10 +15,7 @@ const isoDuration =
   /^P(?=.*\d)(?:(?<years>\d{1,4})Y)?(?:(?<months>\d{1,5})M)?(?:(?<weeks>\d{1,5})W)?(?:(?<days>\d{1,6})D)?(?:T(?:(?<hours>\d{1,7})H)?(?:(?<minutes>\d{1,9})M)?(?:(?<seconds>\d{1,9})S)?)?$/;
 
 /** The role and the expiry time that `--promoted` and `--lifetime` ask for. */
-export function placementOf(
-  { args, context }: ResourceCall,
-  isPromotedRole = args.has('promoted'),
-): Placement | CommandOutput {
+function placementOf({ args, context }: ResourceCall, isPromotedRole: boolean): Placement | CommandOutput {
   const role = isPromotedRole ? 'Promoted' : 'Started';
   const lifetime = args.value('lifetime');
   if (lifetime === undefined) return { role };

@@ -18,6 +18,7 @@ import {
 import { stableSeconds } from '../observe/failure-backoff.ts';
 import { formerCloneIn } from '../observe/former-members.ts';
 import { isHotStandby } from '../observe/hot-standby.ts';
+import { hasRestartRequest, isPlainClone } from '../observe/restart-requests.ts';
 import { restartRequestOf, runningRevision } from '../observe/standby-revisions.ts';
 import { verdictOn } from '../observe/verdicts.ts';
 import type { ChangeContext } from '../operations/changes.ts';
@@ -25,7 +26,6 @@ import { isClientAddress, followsHotStandby } from '../placement/links.ts';
 import { isAllowed } from '../placement/scope.ts';
 import { testFiles, testReachability } from './instance-tests.ts';
 import { neededServicesDown } from './needed-services.ts';
-import { hasRestartRequest, isPlainClone } from './requests.ts';
 import { hasTriedUpdate, seatsOf } from './seats.ts';
 
 /** How long an updated instance must stay up before the next one follows. Records have whole seconds, so it is 5 to 6 s. */

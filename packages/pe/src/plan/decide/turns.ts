@@ -8,7 +8,7 @@ import {
   primitivesOf,
 } from '../../observe/cluster-state.ts';
 import { hasUnhealthyCopy } from '../../observe/failure-backoff.ts';
-import { restartingTogether } from '../../rolling/requests.ts';
+import { restartingTogether } from '../../observe/restart-requests.ts';
 import type { Situation } from './situation.ts';
 
 export interface Turns {

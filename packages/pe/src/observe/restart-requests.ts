@@ -10,8 +10,8 @@ import {
   type PrimitiveInstance,
   primitivesOf,
   topOf,
-} from '../observe/cluster-state.ts';
-import { isRestartDue, restartRequestOf } from '../observe/standby-revisions.ts';
+} from './cluster-state.ts';
+import { isRestartDue, restartRequestOf } from './standby-revisions.ts';
 
 export const isPlainClone = (one: Instance): one is CloneInstance => one.kind === 'clone' && !one.isPromotable;
 
