@@ -20,7 +20,7 @@ interface StackFile {
 interface Row extends Outcome {
   readonly name: string;
   /** Absent in a preview. */
-  readonly result?: 'applied' | 'failed' | 'skipped';
+  readonly result?: 'applied' | 'failed' | 'skipped' | 'restored';
   readonly error?: string;
 }
 
@@ -29,6 +29,10 @@ interface Preview extends Plan {
 }
 
 const commandOf = ({ file }: StackFile): string => sh`apply ${file}`;
+
+/** The inspections and procedures of databases and volumes need the whole cluster. */
+const isExclusive = ({ entry, running }: Step): boolean =>
+  (entry?.database ?? entry?.definition.data ?? running?.parts.volume) !== undefined;
 
 const isChange = ({ action }: Row): boolean => action !== 'unchanged';
 
@@ -76,7 +80,7 @@ async function preview(context: Context, stack: StackFile, willApply: boolean): 
     plan.steps.map((step, index) => ({
       name: step.name,
       after: [],
-      isExclusive: false,
+      isExclusive: isExclusive(step),
       run: () => check(step, index),
     })),
   );
@@ -136,25 +140,32 @@ async function applyRows(
   const rows = new Map<string, Row>(
     planned.map((row) => [row.name, isChange(row) ? { ...row, result: 'skipped' } : row]),
   );
+  const mode = { isDryRun: false, shows: 'progress' } as const;
   const run = async (step: Step): Promise<boolean> => {
     const row = rows.get(step.name);
     if (row === undefined || !isChange(row)) return true;
-    const mode = { isDryRun: false, shows: 'progress' } as const;
     const done = await attempt({ ...row, result: 'applied' }, () =>
       asService(context, step.name, mode, (own) => applyStep(own, step, commandOf(stack))),
     );
     rows.set(step.name, done);
     return done.result === 'applied';
   };
-  // The procedures of a database need the whole cluster.
-  const jobs = steps.map((step) => ({
-    ...step,
-    isExclusive: step.entry?.database !== undefined,
-    run: () => run(step),
-  }));
+  const jobs = steps.map((step) => ({ ...step, isExclusive: isExclusive(step), run: () => run(step) }));
   let isInterrupted = false;
   const stopListening = onInterrupt(() => (isInterrupted = true));
   await runJobs(jobs, () => isInterrupted).finally(stopListening);
+  // A service that was removed for a successor comes back if that has failed.
+  for (const step of steps.toReversed()) {
+    const { name, entry, running } = step;
+    const row = rows.get(name);
+    const isAbandoned = steps.some(
+      (one) => one.predecessors.includes(name) && rows.get(one.name)?.result !== 'applied',
+    );
+    if (entry !== undefined || running === undefined || row?.result !== 'applied' || !isAbandoned) continue;
+    const restoring = { ...step, entry: { name, definition: running.definition } };
+    const restore = (own: Context): Promise<Outcome> => applyStep(own, restoring, commandOf(stack)).then(() => row);
+    rows.set(name, await attempt({ ...row, result: 'restored' }, () => asService(context, name, mode, restore)));
+  }
   return [...rows.values()];
 }
 
@@ -166,7 +177,7 @@ export async function applyStack(context: Context, stack: StackFile, mayRemove: 
   const rows = await applyRows(context, stack, found);
   const named = (result: Row['result']): string =>
     rows.flatMap((row) => (row.result === result ? `${row.name} (${row.action})` : [])).join(', ');
-  const unfinished = rows.filter(({ result }) => result === 'failed' || result === 'skipped');
+  const unfinished = rows.filter(({ result }) => result !== undefined && result !== 'applied');
   if (unfinished.length === 0) return context.answer(factsOf({ ...found, rows }), `Applied: ${named('applied')}`);
   const left = unfinished.map(({ name, result }) => `${name} (${result})`).join(', ');
   throw failure(

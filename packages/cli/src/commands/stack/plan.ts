@@ -13,8 +13,8 @@ export interface Step {
   readonly running: RunningService | undefined;
   /** The steps that must have succeeded. They come earlier in the plan. */
   readonly after: readonly string[];
-  /** It takes over an address or a program, so the nodes cannot be checked until the other service has released that. */
-  readonly isSuccessor: boolean;
+  /** The services from which it takes over an address or a program. The nodes cannot be checked until those have released it. */
+  readonly predecessors: readonly string[];
 }
 
 export interface Plan {
@@ -36,11 +36,25 @@ function checkEntries(
   preserved: readonly string[],
 ): void {
   const names = [...entries.map(({ name }) => name), ...preserved];
-  const problems = entries.flatMap(({ name, definition: { needs = [] }, database }) => {
+  const problems = entries.flatMap(({ name, definition, database }) => {
+    const { needs = [] } = definition;
     const path = ['services', name];
     const existing = running.find((one) => one.name === name);
     const isOtherKind = existing !== undefined && (!existing.isExpressible || existing.database !== database?.key);
+    // Its copies would keep the successor from being added, when the service is already gone.
+    const replicated = running.filter(
+      (one) =>
+        !names.includes(one.name) &&
+        (one.database ?? one.parts.volume) !== undefined &&
+        overlaps(one.definition, definition),
+    );
     return [
+      ...replicated.map((one) =>
+        source.problem(
+          path,
+          `${name} would replace ${one.name}, which has replicated data; keep that name, or remove ${one.name} first`,
+        ),
+      ),
       ...(isOtherKind
         ? [
             source.problem(
@@ -99,6 +113,10 @@ export function planStack(stack: Stack, running: readonly RunningService[]): Pla
       .map((one) => one.name);
   for (const { name, definition } of entries) for (const need of definition.needs ?? []) order(need, name);
   for (const entry of entries) for (const other of predecessors(entry)) order(other, entry.name);
+  // The outage of a renamed service must not include the time that its needs take.
+  for (const entry of entries)
+    for (const other of predecessors(entry).filter((one) => removed.includes(one)))
+      for (const need of entry.definition.needs ?? []) order(need, other);
   for (const { name, parts } of running.filter((one) => removed.includes(one.name)))
     for (const { service } of parts.needs) if (removed.includes(service)) order(name, service);
   // Nothing is removed unless everything else has worked.
@@ -107,8 +125,13 @@ export function planStack(stack: Stack, running: readonly RunningService[]): Pla
 
   const steps = [...after].map(([name, before]): Step => {
     const entry = entries.find((one) => one.name === name);
-    const isSuccessor = entry !== undefined && predecessors(entry).length > 0;
-    return { name, entry, running: running.find((one) => one.name === name), after: [...before], isSuccessor };
+    return {
+      name,
+      entry,
+      running: running.find((one) => one.name === name),
+      after: [...before],
+      predecessors: entry === undefined ? [] : predecessors(entry),
+    };
   });
   const depths = new Map(steps.map(({ name }) => [name, prerequisites(name).size]));
   return { steps: steps.toSorted((a, b) => (depths.get(a.name) ?? 0) - (depths.get(b.name) ?? 0)), preserved };

@@ -1,6 +1,7 @@
 /** Previews or applies one step of a stack file, with the same functions as the `service` and setup commands. */
 import { type Difference, differences } from '@systole/services/definition/differences';
 import { type Definition, withOptions } from '@systole/services/definition/options';
+import { newRequest } from '@systole/services/definition/request';
 import type { Context } from '../../shell/context.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { matchDefinition } from '../service/match.ts';
@@ -53,15 +54,18 @@ const withNeeds = (definition: Definition, needs: readonly string[]): Definition
 /** Checks what can be checked before any other step has been applied. */
 export async function previewStep(
   context: Context,
-  { name, entry, running, isSuccessor }: Step,
+  { name, entry, running, predecessors }: Step,
   how: { readonly command: string; readonly mayInspect: boolean },
 ): Promise<Outcome> {
   if (entry === undefined) return { action: 'removed', differences: [] };
   const { definition, database } = entry;
+  const isSuccessor = predecessors.length > 0;
   if (database !== undefined)
     return await database.kind.match(context, database.values, { ...how, mayInspect: how.mayInspect && !isSuccessor });
   const before = running?.definition ?? {};
   const action = running === undefined ? 'added' : 'changed';
+  // A masked secret is refused now, while the predecessor still has it.
+  if (isSuccessor && running === undefined) newRequest(name, definition);
   if (isSuccessor) return { action, differences: differences(before, definition) };
   const { needs = [] } = definition;
   const present = needs.filter((need) => before.needs?.includes(need));

@@ -27,6 +27,21 @@ test('services follow their needs, and a removal follows everything else', () =>
 
 test('a renamed service is removed before its successor is added', () => {
   expect(plan('new: { units: old }', managed('old')).steps).toEqual(['-old<', 'new<old']);
+  expect(plan('new: { units: old, needs: db }, db: { units: db }', managed('old')).steps).toEqual([
+    'db<',
+    '-old<db',
+    'new<db,old',
+  ]);
+});
+
+test('a database cannot be renamed', () => {
+  const pair = [
+    'primitive pgsql ocf:systole:pgsql params node_list="n1 n2" master_ip=10.0.0.9',
+    'clone db pgsql meta promotable=true systole-service=db systole-role=main',
+    'primitive db-ip ocf:systole:vip params ip=10.0.0.9 meta systole-service=db systole-role=address',
+    'colocation tie inf: db-ip db:Promoted',
+  ];
+  expect(() => plan('new: { postgresql: {}, ip: 10.0.0.9 }', ...pair)).toThrow('new would replace db');
 });
 
 test('hand-written resources stay, and can be needed', () => {
