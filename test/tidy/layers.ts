@@ -58,7 +58,9 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
   cli: [
     '.',
     'prompt tree',
-    'commands commands/backup commands/postgresql commands/report commands/service commands/takeover',
+    'commands',
+    'commands/stack',
+    'commands/backup commands/postgresql commands/report commands/service commands/takeover',
     'commands/cib commands/configure commands/node commands/quorum commands/ra commands/stonith',
     'commands/cluster commands/history commands/resource interpreter',
     'interpreter/pcs',
