@@ -117,11 +117,11 @@ export function planStack(stack: Stack, running: readonly RunningService[]): Pla
   for (const entry of entries)
     for (const other of predecessors(entry).filter((one) => removed.includes(one)))
       for (const need of entry.definition.needs ?? []) order(need, other);
+  // Nothing else is removed until every entry has been applied.
+  const late = removed.filter((name) => !entries.some((entry) => prerequisites(entry.name).has(name)));
+  for (const name of late) for (const entry of entries) order(entry.name, name);
   for (const { name, parts } of running.filter((one) => removed.includes(one.name)))
     for (const { service } of parts.needs) if (removed.includes(service)) order(name, service);
-  // Nothing is removed unless everything else has worked.
-  const isAwaited = (name: string): boolean => entries.some((entry) => prerequisites(entry.name).has(name));
-  for (const name of removed.filter((one) => !isAwaited(one))) for (const entry of entries) order(entry.name, name);
 
   const steps = [...after].map(([name, before]): Step => {
     const entry = entries.find((one) => one.name === name);

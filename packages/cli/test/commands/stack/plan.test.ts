@@ -27,6 +27,11 @@ test('services follow their needs, and a removal follows everything else', () =>
 
 test('a renamed service is removed before its successor is added', () => {
   expect(plan('new: { units: old }', managed('old')).steps).toEqual(['-old<', 'new<old']);
+  expect(plan('new: { units: old }', managed('old'), managed('job'), needs('job', 'old')).steps).toEqual([
+    '-old<',
+    'new<old',
+    '-job<new',
+  ]);
   expect(plan('new: { units: old, needs: db }, db: { units: db }', managed('old')).steps).toEqual([
     'db<',
     '-old<db',
