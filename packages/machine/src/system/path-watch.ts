@@ -1,6 +1,6 @@
 /** Reports that a file, or a directory above it, was created, removed, replaced or changed. */
 import { type FSWatcher, watch } from 'node:fs';
-import { stat } from 'node:fs/promises';
+import { stat, statfs } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { ignoreCodes } from '@systole/kernel';
 import { parentsOf } from './parents.ts';
@@ -12,9 +12,13 @@ const directoriesMax = 500;
 
 const absent = ['ENOENT', 'ENOTDIR', 'ELOOP', 'ENAMETOOLONG', 'EACCES'] as const;
 
+const tmpfsMagic = 0x01_02_19_94;
+
 /** Adding a watch blocks the main thread, so it must not touch storage that can hang. */
-const isOnRoot = async (directory: string): Promise<boolean> =>
-  (await stat(directory).catch(ignoreCodes(...absent)))?.dev === (await stat('/')).dev;
+async function mayWatch(directory: string): Promise<boolean> {
+  const isOnRoot = (await stat(directory).catch(ignoreCodes(...absent)))?.dev === (await stat('/')).dev;
+  return isOnRoot || (await statfs(directory).catch(ignoreCodes(...absent)))?.type === tmpfsMagic;
+}
 
 export class PathWatch {
   readonly #changed: (path: string) => void;
@@ -28,13 +32,13 @@ export class PathWatch {
     this.#missed = missed;
   }
 
-  /** `paths` are absolute, and need not exist. Only the root file system is watched, and events can be lost, so the caller must also look at them now and then. */
+  /** `paths` are absolute, and need not exist. Only the root file system and tmpfs are watched, and events can be lost, so the caller must also look at them now and then. */
   async set(paths: Iterable<string>): Promise<void> {
     this.#paths = new Set([...paths].flatMap((path) => [...parentsOf(path), path]));
     const directories = new Set(this.#paths.values().map((path) => dirname(path)));
     for (const directory of this.#watchers.keys()) if (!directories.has(directory)) this.#close(directory);
     for (const directory of directories.values().take(directoriesMax))
-      if (!this.#watchers.has(directory) && (await isOnRoot(directory))) this.#open(directory);
+      if (!this.#watchers.has(directory) && (await mayWatch(directory))) this.#open(directory);
   }
 
   #open(directory: string): void {
