@@ -71,7 +71,7 @@ export function refuseOtherOptions(draft: Draft, pair: Pair, standby: string | u
         sh`the address ${ip ?? ''} already exists; to change it, run: systole resource param ${address?.id ?? 'ADDRESS'} set ${name} ${value}`,
       );
   }
-  if (options['no-tls'] === true && parseBoolean(readValue(primitive, 'parameters', 'require_tls') ?? '') !== false)
+  if (options['no-tls'] === true && pair.server.isTlsRequired)
     throw refusal(
       sh`--no-tls applies to a new pair; for this one, run: systole resource param ${primitive.id} set require_tls false`,
     );

@@ -60,7 +60,7 @@ function manualEdits(
   const own = [draft.need(pair.clone), pair.primitive, addressOf(draft, ip)];
   // The setup, the agent and the commands that stop or move a service write these.
   const isState = (key: string): boolean =>
-    /^(?:strict_sync|node_list|target-role|is-managed|maintenance|systole-.*)$/.test(key);
+    /^(?:strict_sync|require_tls|node_list|target-role|is-managed|maintenance|systole-.*)$/.test(key);
   const valuesOf = (item: Item): ReadonlyMap<string, string> =>
     new Map([
       ...readValues(item, 'parameters'),

@@ -6,16 +6,15 @@ import { findPair } from '../../../src/commands/postgresql/pair.ts';
 import type { SetupOptions } from '../../../src/commands/postgresql/resources.ts';
 import { configured } from '../../support.ts';
 
-const draft = new Draft(
-  configured(`node 1: n1
+const text = `node 1: n1
 node 2: n2
 node 3: n3
 primitive shop-server ocf:systole:pgsql params node_list="n1 n2" master_ip=10.0.0.9 strict_sync=true require_tls=true
 clone shop shop-server meta promotable=true
-primitive shop-ip ocf:systole:vip params ip=10.0.0.9 cidr_netmask=24 nic=eth1`),
-);
+primitive shop-ip ocf:systole:vip params ip=10.0.0.9 cidr_netmask=24 nic=eth1`;
 
-function onPrimary(options: SetupOptions): void {
+function onPrimary(options: SetupOptions, configuration = text): void {
+  const draft = new Draft(configured(configuration));
   const pair = findPair(draft, 'n1', undefined);
   if (pair === undefined) throw new Error('n1 has no server');
   refuseOtherOptions(draft, pair, 'n2', options);
@@ -23,6 +22,10 @@ function onPrimary(options: SetupOptions): void {
 
 test('options that describe the pair are accepted', () => {
   expect(() => onPrimary({ ip: '10.0.0.9/24', nic: 'eth1', name: 'shop', standby: 'n2' })).not.toThrow();
+});
+
+test.for(['require_tls=false', ''])('--no-tls describes a pair with "%s"', (parameter) => {
+  expect(() => onPrimary({ 'no-tls': true }, text.replace('require_tls=true', parameter))).not.toThrow();
 });
 
 test.each<readonly [SetupOptions, string]>([
@@ -35,6 +38,6 @@ test.each<readonly [SetupOptions, string]>([
   [{ standby: 'n1' }, 'service move shop n2'],
   [{ standby: 'n3' }, 'configure delete shop shop-server shop-ip\n'],
   [{ standby: 'n3' }, 'postgresql setup --ip 10.0.0.9/24 --nic eth1 --name shop --strict --standby n3'],
-])('%o is refused with "%s"', (options, text) => {
-  expect(() => onPrimary(options)).toThrow(text);
+])('%o is refused with "%s"', (options, message) => {
+  expect(() => onPrimary(options)).toThrow(message);
 });
