@@ -44,6 +44,21 @@ async function formPair(machines: InstalledMachines) {
   return { run, must };
 }
 
+/** It records how it was started, and leaves a daemon behind that needs 13 s to save its data. */
+const installLedger = String.raw`
+useradd clerk; mkdir -p /srv/ledger /var/lib/books; chown clerk /srv/ledger
+echo 'REGION=north' >/etc/ledger.env; echo 1 >/srv/rates
+mkdir /srv/disk; echo '/srv/disk /var/lib/books none bind,nofail' >>/etc/fstab; mount /var/lib/books
+cat >/usr/local/bin/ledger <<'END'
+#!/bin/sh
+echo "$(id -un) $PWD $TITLE $REGION $(test -e /var/lib/books/open || echo inactive)" >started
+(trap 'sleep 13; echo saved >saved; exit 0' TERM; while :; do sleep 1; done) &
+END
+chmod +x /usr/local/bin/ledger
+printf '%s\n' '[Service]' 'StateDirectory=books' 'ExecStart=/bin/sh -c "exec 3>/var/lib/books/open; exec sleep infinity"' >/etc/systemd/system/books.service
+ip link add side type veth peer name other; ip address add 192.0.2.1/24 dev side; ip link set side up; ip link set other up
+systemctl daemon-reload`;
+
 describe('service discovery', skipIf(tooSlow, notHere, needs('dpkg-deb', 'setpriv', 'useradd').unmet), () => {
   test('names the data and the files that are not compared, and says what it assumes', async () => {
     await using machines = await openInstalledMachines(await buildDebianPackage(), nodes);
@@ -137,6 +152,40 @@ describe('service discovery', skipIf(tooSlow, notHere, needs('dpkg-deb', 'setpri
     await expect.poll(() => run('n1', 'systole status'), poll).toMatch(/standby check of web\S* fails on n\d/);
     expect(await run('n1', 'systole service deploy web')).toContain('web was not restarted');
     expect(await invocations()).toEqual(before);
+  }, 600_000);
+
+  test('gives a real program the effect of each option, and keeps a manual edit', async () => {
+    await using machines = await openInstalledMachines(await buildDebianPackage(), nodes);
+    const { run, must } = await formPair(machines);
+    await Promise.all(nodes.map((node) => must(node, installLedger)));
+    await must('n1', 'systole --force --wait node standby n2');
+    await must(
+      'n1',
+      `systole service add shop --command /usr/local/bin/ledger --unit books --forking --user clerk --directory /srv/ledger \\
+        --env "TITLE=it's secret" --env-file /etc/ledger.env --ip 198.51.100.7/32 --nic side --stop-timeout 40s \\
+        --standby-files /srv/rates --shared-data --force`,
+    );
+    expect(await must('n1', 'cat /srv/ledger/started')).toBe("clerk /srv/ledger it's secret north inactive\n");
+    expect(await must('n1', 'ip -brief address show side')).toContain('198.51.100.7/32');
+
+    await must('n1', 'systole --wait node online n2 && systole --wait configure set shop-server.monitor.interval 7s');
+    await must('n2', 'echo 2 >/srv/rates');
+    expect(await run('n1', 'systole cluster health')).toMatch(/\/srv\/rates on n\d differs/);
+    await must('n2', 'echo 1 >/srv/rates');
+    const pid = await must('n1', 'systemctl show -p MainPID books');
+    await must('n1', 'systole service set shop --start-timeout 5s');
+    expect(await must('n1', 'systemctl show -p MainPID books')).toBe(pid);
+    const shown = await must('n1', 'systole service show shop');
+    expect(shown.match(/^manual edit:.*/gm)).toEqual([expect.stringContaining('op monitor interval: 5s → 7s')]);
+    expect(shown).not.toContain('secret');
+
+    // Without the declaration, its files would keep it on n1.
+    await must('n1', 'systole --wait resource move shop n2');
+    expect(await must('n1', 'cat /srv/ledger/saved')).toBe('saved\n');
+    expect(await must('n2', 'systemctl is-active books')).toBe('active\n');
+
+    const slow = '--command "sleep 7777" --check "test -e /run/never" --start-timeout 5s --no-data';
+    expect(await run('n1', `systole service add slow ${slow}`)).toContain('raise --start-timeout');
   }, 600_000);
 
   test('names a release link that differs, and a needed service that is stopped', async () => {

@@ -1,0 +1,52 @@
+/** Each option of a service has a test that observes its effect on a real program. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type OptionKey, optionKeys } from '@systole/services/definition/options';
+import { expect, test } from 'vitest';
+import { root } from '../support/repository.ts';
+
+type Evidence = readonly [file: string, use: string, observation: string];
+
+const discovery = 'netns/service-discovery.test.ts';
+const started = "clerk /srv/ledger it's secret north inactive";
+const protection = 'netns/volume-protection.test.ts';
+const volume = 'service-faults/setups/volume.ts';
+
+/** The file under `test/`, where it uses the option, and where it observes the effect. */
+const evidence: Readonly<Record<OptionKey, Evidence>> = {
+  units: [discovery, '--unit books', 'MainPID books'],
+  commands: [discovery, '--command /usr/local/bin/ledger', started],
+  'start-order': [discovery, '--command /usr/local/bin/ledger --unit books', started],
+  compose: ['service-faults/setups/compose.ts', '--compose /srv/shop', 'mainProcess'],
+  engine: ['netns/compose.test.ts', "OCF_RESKEY_engine: 'podman'", 'podman ps'],
+  ip: [discovery, '--ip 198.51.100.7/32', 'address show side'],
+  nic: [discovery, '--nic side', 'address show side'],
+  check: [discovery, '--check "test -e /run/never"', 'raise --start-timeout'],
+  'check-timeout': [discovery, '--check-timeout 1s', 'has never passed'],
+  stateless: [discovery, '--stateless', '2 of 2 healthy'],
+  data: [volume, '--data /var/lib/wiki', 'wiki.db'],
+  disk: [volume, '--disk ${dataDisk}', 'pausedDisk'],
+  'data-from': [volume, '--data-from n1', 'addAsCommand'],
+  encrypt: [protection, '--encrypt', 'xfrm state'],
+  strict: [protection, '--strict', 'awaiting-peer'],
+  'fast-failover': ['netns/fast-failover.test.ts', '--fast-failover 3s', 'only the lease can explain a failover'],
+  'local-data': ['netns/local-data.test.ts', '--local-data', 'cat /var/lib/notes/starts'],
+  'shared-data': [discovery, '--shared-data', 'systemctl is-active books'],
+  'no-data': [discovery, 'set idle --no-data', 'not.toContain(assumption)'],
+  needs: [discovery, '--needs api', 'because it needs api'],
+  'start-timeout': [discovery, '--start-timeout 5s', 'raise --start-timeout'],
+  'stop-timeout': [discovery, '--stop-timeout 40s', 'cat /srv/ledger/saved'],
+  'standby-check': [discovery, '--standby-check "grep', 'web was not restarted'],
+  'standby-files': [discovery, '--standby-files /srv/rates', 'rates on n'],
+  user: [discovery, '--user clerk', started],
+  directory: [discovery, '--directory /srv/ledger', started],
+  env: [discovery, '--env "TITLE=', started],
+  'env-file': [discovery, '--env-file /etc/ledger.env', started],
+  forking: [discovery, '--forking', 'cat /srv/ledger/saved'],
+};
+
+test.for(optionKeys)('the effect of %s is tested on a real program', (key) => {
+  const [file, ...passages] = evidence[key];
+  const text = readFileSync(join(root, 'test', file), 'utf8');
+  expect(passages.filter((passage) => !text.includes(passage))).toEqual([]);
+});
