@@ -36,6 +36,7 @@ const entries = {
  */
 const standalone = {
   'packages/machine/src/task': 'packages/machine/src/task.ts',
+  'packages/cli/src/match-service': 'packages/cli/src/match-service.ts',
   'packages/ra/agents/command/read-environment': 'packages/ra/agents/command/read-environment.ts',
   'packages/daemon/src/answers-process': 'packages/daemon/src/host/answers/answers-process.ts',
   'packages/daemon/src/watch-thread': 'packages/daemon/src/host/disk/watch-thread.ts',

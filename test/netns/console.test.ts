@@ -3,7 +3,7 @@
  * only. Each flow continues where the previous one ended.
  */
 import { join } from 'node:path';
-import { type Availability, type ConsoleLink, routes } from '@systole/api';
+import { type Availability, type ConsoleLink, routes, type ServiceMatch } from '@systole/api';
 import type { Browser, Page } from 'playwright-core';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { durationOf } from '../../packages/console/page/format.ts';
@@ -336,6 +336,66 @@ describe.for(ways)('the console, by %s', { ...skipIf(unmet, notHere), timeout: 4
     await isAccessible('availability');
   });
 });
+
+test(
+  'a service is added through the API, and added and changed in the form',
+  { ...skipIf(unmet, notHere), timeout: 400_000 },
+  async () => {
+    await using cluster = await openCluster('property fencing-enabled=false', {
+      nodes: ['n1'],
+      prepare: withConsoleUser,
+    });
+    const { lab } = cluster;
+    const ask = async (path: string, ...more: readonly string[]): Promise<unknown> => {
+      const headers = ['-H', 'content-type: application/json', '-H', 'x-systole-user: alice'];
+      const curl = ['curl', '-sS', '--unix-socket', '/run/systole/systole.sock', ...headers, ...more];
+      return JSON.parse(await lab.machine('n1').run(...curl, `http://n1${path}`));
+    };
+    const request = JSON.stringify({ name: 'worker', definition: { commands: 'sleep 900', stateless: true } });
+    const { runId } = (await ask(routes.matchService.path, '-d', request)) as ServiceMatch;
+    await expect
+      .poll(() => ask(routes.listProcedures.path), { timeout: waitMs, interval: 1000 })
+      .toMatchObject({ outcomes: [{ runId, user: 'alice', result: 'succeeded' }] });
+    expect(await ask(routes.matchService.path, '-d', request)).toEqual({
+      action: 'unchanged',
+      differences: [],
+      remarks: [],
+    });
+
+    await startConsole(lab, 'n1', 'configure');
+    await using browser = await startBrowser(lab);
+    const page = await openPage(browser, { waitMs, browserLog: [] }, devices.touch);
+    await page.goto(await consoleLink(lab, 'n1'));
+    const root = new Visitor(page, 'touch');
+    await root.follow('Add a service');
+    await root.type('name', 'shop');
+    await root.type('commands', 'sleep 901');
+    await root.type('env', 'KEY=Zebra');
+    await root.press('Preview changes');
+    await root.sees(/specify where it keeps its data/);
+    await page.getByLabel('no-data', { exact: true }).selectOption('yes');
+    await root.press('Preview changes');
+    await root.sees("systole service add shop --command 'sleep 901' --no-data --env KEY=Zebra");
+    expect.soft(await root.barriers('service-form')).toEqual([]);
+    await root.press('Apply');
+    await root.sees('was added.');
+
+    await root.follow('shop');
+    await root.follow('Change options');
+    expect(await page.getByLabel('env', { exact: true }).inputValue()).toBe('KEY=******');
+    await root.type('check', 'true');
+    await root.press('Preview changes');
+    await root.sees('systole service set shop --check true');
+    await root.press('Apply');
+    await root.sees('was changed.');
+    expect(await lab.systole('n1', 'configure', 'save', '-')).toMatch(/KEY=Zebra.*health-check=true/su);
+
+    await lab.systole('n1', 'console', 'enable', '--may', 'operate');
+    await root.type('check', 'false');
+    await root.press('Preview changes');
+    await root.sees(/Configuration changes are disabled/);
+  },
+);
 
 /** Makes the session look idle for two hours, by signing a modified token with the lab cluster's key. */
 async function age(page: Page, keyFile: string): Promise<void> {

@@ -1,5 +1,6 @@
 /** Converts the type arguments of `body<…>` and `json<…>` in the route table to JSON schemas. */
 import { join } from 'node:path';
+import { definitionSchema } from '@systole/services/definition/schema';
 import {
   createFormatter,
   createParser,
@@ -44,5 +45,6 @@ export function routeSchemas(): RouteSchemas {
   };
   visit(program.getSourceFile(join(root, 'packages/api/src/routes.ts')) as ts.SourceFile);
   Object.assign(result.schemas, generator.createSchema('ErrorBody').definitions);
+  result.schemas['ServiceDefinition'] = definitionSchema;
   return JSON.parse(JSON.stringify(result).replaceAll('#/definitions/', '#/components/schemas/')) as RouteSchemas;
 }

@@ -10,6 +10,7 @@ import type { ConfigurationRow, Failover, NodeOutages, TimelineRow } from './his
 import type { ServiceRow } from './service-rows.ts';
 import type { EventRow, NodeRow, ResourceRow, StatusReport } from './status.ts';
 import type { Draft, StatusFinding } from './status-finding.ts';
+import type { DefinedService } from './service-definition.ts';
 
 export const consoleRoutes = {
   /** The same as `/v1/resilience`. */
@@ -44,9 +45,38 @@ export const consoleRoutes = {
   node: '/v1/console/node',
   /** Lists agent names. With `?name=`, returns the parameter form of one agent. */
   agents: '/v1/console/agents',
+  /** The options of a service. `?name=` adds the definition of one, and `?run=` the state of a procedure. */
+  service: '/v1/console/service',
+  /** The same as `POST /v1/services/definition`. */
+  matchService: '/v1/console/match-service',
   dependencies: '/v1/console/dependencies',
   loadBalancers: '/v1/console/load-balancers',
 } as const;
+
+// --- services ---
+
+/** A row of the table of options, as far as the form uses it. */
+export interface OptionField {
+  readonly key: string;
+  readonly kind: string;
+  readonly help: string;
+  /** The name in the shell, if it differs from the key. `false` if the shell has no such option. */
+  readonly flag?: string | false;
+  /** The placeholder. */
+  readonly value?: string;
+  readonly isList?: true;
+  readonly choices?: readonly string[];
+  /** It applies only with one of these options. */
+  readonly requires?: readonly string[];
+}
+
+export interface ServiceForm {
+  readonly options: readonly OptionField[];
+  readonly service?: DefinedService;
+  /** The step of the procedure, while it is in progress. */
+  readonly step?: string;
+  readonly outcome?: { readonly result: string; readonly cause?: string };
+}
 
 // --- identity and sessions ---
 

@@ -17,6 +17,7 @@ export type { JsonRouteId, ParametersOf, RequestOf, ResponseOf, RouteId, Version
 export * from './shared-settings.ts';
 export type { FailoverRequirements, ServiceClients, ServiceData, ServiceInstance, ServiceRow } from './service-rows.ts';
 export * from './procedures.ts';
+export * from './service-definition.ts';
 export * from './service-reload.ts';
 export type { PostgresqlSurveyRequest } from './postgresql-survey.ts';
 export * from './service-survey.ts';

@@ -7,6 +7,7 @@ import { consoleSchemas } from './console-requests.ts';
 import { consoleSettingsSchemas } from './console-settings.ts';
 import { procedureSchemas } from './procedures.ts';
 import { replicationLoginSchema } from './replication-login.ts';
+import { serviceMatchSchema } from './service-definition.ts';
 import { serviceReloadSchema } from './service-reload.ts';
 import { serviceSurveySchema } from './service-survey.ts';
 import { strictObject } from './strict-object.ts';
@@ -282,6 +283,7 @@ export const requestSchemas = {
   takeover: takeoverSchema,
   serviceSurvey: serviceSurveySchema,
   replicationLogin: replicationLoginSchema,
+  serviceMatch: serviceMatchSchema,
   serviceReload: serviceReloadSchema,
   ...consoleSchemas,
   ...procedureSchemas,

@@ -37,6 +37,7 @@ import type {
 import type { FencingMeans, Resilience, ResiliencePreview, ResiliencePreviewRequest } from './resilience.ts';
 import type { ResourceLogs } from './resource-logs.ts';
 import { body, json, parameters, type Route, type TypeOf } from './route.ts';
+import type { DefinedService, ServiceMatch, ServiceMatchRequest } from './service-definition.ts';
 import type { ServiceReloadRequest } from './service-reload.ts';
 import type { ServiceSurveyRequest } from './service-survey.ts';
 import type {
@@ -504,6 +505,26 @@ export const routes = {
     permission: 'targets',
     request: body<ProcedureControlRequest>('procedureControl'),
     response: json<Empty>(),
+  },
+  getServiceDefinition: {
+    method: 'GET',
+    path: '/v1/services/definition',
+    summary: 'Get the definition of a service, with its secrets masked',
+    permission: 'read',
+    action: 'read the definition of a service',
+    parameters: parameters<{ name: string }>({ name: 'The name of the service.' }),
+    response: json<DefinedService>(),
+  },
+  matchService: {
+    method: 'POST',
+    path: '/v1/services/definition',
+    summary: 'Add or change a service so that it matches a definition, as "systole apply" does',
+    permission: 'write',
+    action: 'add or change a service, which requires "write cib"',
+    request: body<ServiceMatchRequest>('serviceMatch'),
+    response: json<ServiceMatch>(),
+    // The nodes are checked twice, and another procedure may have to finish first.
+    timeoutMs: 600_000,
   },
   surveyService: {
     method: 'POST',

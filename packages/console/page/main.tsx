@@ -26,6 +26,7 @@ import { Overview } from './views/overview.tsx';
 import { Resource } from './views/resource.tsx';
 import { Resources } from './views/resources.tsx';
 import { Service } from './views/service.tsx';
+import { ServiceEditor } from './views/service-form.tsx';
 import { Connecting, SignIn } from './views/sign-in.tsx';
 import { Timeline } from './views/timeline.tsx';
 import { Wall } from './views/wall.tsx';
@@ -84,7 +85,7 @@ function Console({ state, status, hello }: ConsoleProps): JSX.Element {
     const errors = status.incidents.filter(({ level }) => level === 'down' || level === 'error').length;
     const prefix = isStale ? 'Disconnected · ' : errors === 0 ? '' : `✖ ${errors} · `;
     document.title = `${prefix}${titleOf(route)} · ${status.cluster} · Systole`;
-    if (isOutdated === true && flow === undefined && route.page !== 'edit') location.reload();
+    if (isOutdated === true && flow === undefined && !route.page.startsWith('edit')) location.reload();
   });
   const isWall = route.page === 'overview' && query.has('wall');
   return (
@@ -124,12 +125,16 @@ function Page({ route, query, hello }: PageProps): JSX.Element {
   const { services } = useCluster().status;
   switch (route.page) {
     case 'overview':
-      return <Overview />;
+      return <Overview mayConfigure={hello.may === 'configure'} />;
     case 'resources':
       return <Resources query={query} />;
     case 'resource': {
       const service = services.find(({ name }) => name === route.name);
-      return service === undefined ? <Resource name={route.name} /> : <Service service={service} />;
+      return service === undefined ? (
+        <Resource name={route.name} />
+      ) : (
+        <Service service={service} mayConfigure={hello.may === 'configure'} />
+      );
     }
     case 'node':
       return <Node name={route.name} />;
@@ -145,6 +150,8 @@ function Page({ route, query, hello }: PageProps): JSX.Element {
       return <Configuration query={query} mayConfigure={hello.may === 'configure'} />;
     case 'edit':
       return <Edit query={query} />;
+    case 'edit-service':
+      return <ServiceEditor key={query.get('name')} name={query.get('name') ?? undefined} />;
     case 'unknown':
       return <PageHeader title="Page not found" description={<a href="/">Go to the services</a>} />;
   }

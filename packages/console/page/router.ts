@@ -9,6 +9,7 @@ const plainPages = [
   'availability',
   'configuration',
   'edit',
+  'edit-service',
 ] as const;
 
 export type Route =

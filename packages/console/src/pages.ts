@@ -34,6 +34,8 @@ const cookieDays = 400;
 const bodyBytesMax = 256 * 1024;
 /** Timeout until the daemon's response headers arrive. The body has none here, because streams never end. */
 const answerTimeoutMs = 15_000;
+/** The change of a service first checks each of its programs on all nodes. */
+const surveyTimeoutMs = 120_000;
 /**
  * Timeout for the client to read a response. A slow client would otherwise hold one of the concurrent request slots.
  */
@@ -197,7 +199,9 @@ async function forward(
         new Response(Readable.toWeb(stream) as ReadableStream, { status: incoming.statusCode ?? 500, headers: answer }),
       );
     });
-    outgoing.setTimeout(answerTimeoutMs, () => outgoing.destroy(new Error('no response')));
+    outgoing.setTimeout(pathname === consoleRoutes.matchService ? surveyTimeoutMs : answerTimeoutMs, () =>
+      outgoing.destroy(new Error('no response')),
+    );
     outgoing.on('error', reject);
     outgoing.end(body);
   });

@@ -41,6 +41,8 @@ export class Context {
    * Starts the interactive shell, optionally in a level. Set by `main.ts`, so that commands do not depend on `prompt/`.
    */
   interact: ((level?: string) => Promise<number>) | undefined;
+  /** Called when a command has started a procedure that the daemons execute. */
+  onProcedure: ((runId: string) => void) | undefined;
   /** The new cluster name after `cluster rename`, for the prompt. */
   renamedTo: string | undefined;
   /** The filter that history commands apply. */

@@ -65,8 +65,10 @@ export function hostOf(context: Context, act: Host['act'] = () => undefined): Ho
       written = versionOf(text);
       return text;
     },
-    begin: async ({ input, ...claim }, author) =>
-      void (await client.startProcedure({ ...claim, ...author, input: input as Readonly<Record<string, unknown>> })),
+    begin: async ({ input, ...claim }, author) => {
+      await client.startProcedure({ ...claim, ...author, input: input as Readonly<Record<string, unknown>> });
+      context.onProcedure?.(author.runId);
+    },
     control: async (runId, action) => void (await client.controlProcedure({ runId, action })),
     changeSettings: async (change, isDryRun) =>
       void (await client.changeNetwork({ change, ...(isDryRun ? { isDryRun } : {}) })),

@@ -24,7 +24,7 @@ import { ServiceChips, ServiceList } from './service-list.tsx';
 const historyEveryMs = 5000;
 const chipsMax = 9;
 
-export function Overview(): JSX.Element {
+export function Overview({ mayConfigure }: { readonly mayConfigure: boolean }): JSX.Element {
   const { status } = useCluster();
   const problems = status.incidents;
   const isStale = useContext(StaleContext);
@@ -32,7 +32,13 @@ export function Overview(): JSX.Element {
   const readsHistory = status.isPartial !== true;
   return (
     <>
-      <PageHeader title="Services" badge={<Health problems={problems} />} />
+      <PageHeader title="Services" badge={<Health problems={problems} />}>
+        {mayConfigure && (
+          <a class="button" href="/edit-service">
+            Add a service
+          </a>
+        )}
+      </PageHeader>
       {isStale && <p>The last known state is shown below. It may no longer be true.</p>}
       {open.length > 0 && <ServiceChips />}
       <Problems problems={open} />
@@ -174,7 +180,7 @@ function QuorumTile(): JSX.Element {
 }
 
 function FailoverTile(): JSX.Element {
-  const { now, status } = useCluster();
+  const { now } = useCluster();
   const { data, error } = useQuery<Failovers>(consoleRoutes.failovers, useHistoryVersion(historyEveryMs));
   const [last] = data?.failovers ?? [];
   const isOngoing = last?.outages.some((outage) => outage.isOngoing === true) === true;

@@ -12,7 +12,7 @@ import { Badge, StatusLine } from '../components/status.tsx';
 import { listOf } from '../format.ts';
 import { isDeployable, moveOf, stateStyles } from '../model/services.ts';
 import { instancesNamed, nodeState, onlineNodes, resourceStates, worstOf } from '../model/states.ts';
-import { pathTo } from '../router.ts';
+import { pathTo, urlOf } from '../router.ts';
 import { InstanceRow, RelatedLinks } from './related.tsx';
 import { MoveMenu, ResourceActions } from './resource-actions.tsx';
 import { ResourceLogs } from './resource-logs.tsx';
@@ -22,7 +22,7 @@ interface Props {
   readonly service: ServiceRow;
 }
 
-export function Service({ service }: Props): JSX.Element {
+export function Service({ service, mayConfigure }: Props & { readonly mayConfigure: boolean }): JSX.Element {
   const { status, instances } = useCluster();
   const { name, state, reason, isCloned, resources, addresses, failover, data } = service;
   const { tone, label } = stateStyles[state];
@@ -44,6 +44,11 @@ export function Service({ service }: Props): JSX.Element {
               <Action label={`Deploy ${name}`} text="Deploy" icon={Rocket} does={{ act: 'deploy', service: name }} />
             )}
             <Move service={service} />
+            {mayConfigure && (
+              <a class="button" href={urlOf('/edit-service', { name })}>
+                Change options
+              </a>
+            )}
           </ResourceActions>
         )}
       </PageHeader>

@@ -17,6 +17,7 @@ import { historyHandlers } from './routes/history.ts';
 import { networkHandlers } from './routes/network.ts';
 import { postgresqlHandlers } from './routes/postgresql.ts';
 import { resilienceHandlers } from './routes/resilience.ts';
+import { serviceDefinitionHandlers } from './routes/service-definitions.ts';
 import { serviceReloadHandlers } from './routes/service-reload.ts';
 import { procedureHandlers } from './routes/procedures.ts';
 import { serviceHandlers } from './routes/services.ts';
@@ -49,6 +50,7 @@ export function createApp(backend: Backend): App {
     ...postgresqlHandlers(),
     ...serviceReloadHandlers(),
     ...serviceHandlers,
+    ...serviceDefinitionHandlers(backend),
     ...procedureHandlers(backend),
   } satisfies Omit<Handlers, 'getHealth' | 'isResourceHere'>);
   return app;

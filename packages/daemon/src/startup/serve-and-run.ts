@@ -34,6 +34,7 @@ import { alertCheck, ResilienceReporter } from '../host/resilience-reporter.ts';
 import { runWhileNeeded } from '../host/runtime/periodic-check.ts';
 import { SiteService } from '../host/sites/site-service.ts';
 import { firstFullDirectory } from '../host/storage/run-space.ts';
+import { ServiceMatcher } from '../host/answers/service-matcher.ts';
 import { createApp } from '../http/app.ts';
 import { createClusterMetrics } from '../http/cluster-metrics.ts';
 import { createConsoleApp } from '../http/console-app.ts';
@@ -98,6 +99,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
       return networkFile.clusterName;
     },
     answers,
+    services: new ServiceMatcher(started.packages, configuration.socket),
     predict: (query, cib, present) => daemon.predict(query, cib, present),
     get status() {
       return status;

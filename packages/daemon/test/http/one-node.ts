@@ -144,6 +144,10 @@ export class OneNode {
       ownAddress: () => '10.0.0.1',
       isQuorum: (nodes) => nodes.length > 0,
       remoteKey: (node) => ({ cluster: 'test', lines: [`1:${node}`] }),
+      services: {
+        match: ({ name }, user) =>
+          Promise.resolve({ ok: true, value: { action: 'added', differences: [], remarks: [`${user}: ${name}`] } }),
+      },
       recordMessaging: () => Promise.resolve('/state/recordings/one'),
       metrics: () => Promise.resolve('systole_quorate 1\n'),
       clusterMetrics: () => Promise.resolve('systole_quorate{cluster="test"} 1\n'),

@@ -289,6 +289,11 @@ test.for(['look', 'operate', 'configure'] as const)(
       loadBalancers: [readsAll],
       resourceLogs: [readsAll, '?resource=web'],
       agents: [[401, 401, configures, configures, configures, configures]],
+      service: [readsAll],
+      matchService: [
+        [401, 401, 401, 401, 403, configures],
+        { name: 'shop', definition: { units: 'a' }, isDryRun: true },
+      ],
       signOut: [anySession, {}],
     };
     const actions = {

@@ -11,6 +11,7 @@ import type {
 } from '@systole/api';
 import type { Answer } from '@systole/crm';
 import type { Answers } from '../../host/answers/answers.ts';
+import type { ServiceMatcher } from '../../host/answers/service-matcher.ts';
 import type { NodeRequest } from '@systole/node';
 import type { RecordEvent } from '../../host/storage/event-log.ts';
 import type { SignIn } from '../sessions/sign-in.ts';
@@ -29,6 +30,7 @@ export interface Caller {
 export interface Backend extends StatusSources {
   /** Runs explanations, plans and history queries in a separate process. */
   readonly answers: Pick<Answers, 'ask' | 'askHistory' | 'askTool'>;
+  readonly services: Pick<ServiceMatcher, 'match'>;
   /** The status cache that all clients share. */
   readonly status: SharedStatus;
   readonly request: (request: NodeRequest) => Promise<Answer>;

@@ -1,0 +1,48 @@
+/** Reading the definition of a service, and making a service match one. */
+import { Type } from 'typebox';
+import { strictObject } from './strict-object.ts';
+
+/** The options of a service, as in the stack file. The OpenAPI generator replaces this schema with that of the table of options. */
+export type ServiceDefinition = Readonly<Record<string, unknown>>;
+
+export interface DefinedService {
+  readonly name: string;
+  /** It includes the manual edits that an option can express. Secrets are masked. */
+  readonly definition: ServiceDefinition;
+  /** One line for each difference between the resources and the stored definition. */
+  readonly manualEdits: readonly string[];
+}
+
+export interface ServiceMatchRequest {
+  readonly name: string;
+  /** An option that it omits returns to its default. A masked secret keeps its value. */
+  readonly definition: ServiceDefinition;
+  /** Checks the nodes and returns the differences, but changes nothing. */
+  readonly isDryRun?: boolean;
+  /** Like `systole --force`: a failed check of the nodes is only a warning. */
+  readonly isForced?: boolean;
+}
+
+export interface ServiceMatch {
+  readonly action: 'added' | 'changed' | 'unchanged';
+  /** By the name of the shell's option, with secrets masked. */
+  readonly differences: readonly {
+    readonly option: string;
+    readonly before: readonly string[];
+    readonly after: readonly string[];
+  }[];
+  /** The warnings and notes of the checks. */
+  readonly remarks: readonly string[];
+  /**
+   * The procedure that has been started. `GET /v1/procedures` reports it, and then its outcome. It is absent if nothing remains to
+   * be done. A change of both the volume and other options starts a second procedure after this one.
+   */
+  readonly runId?: string;
+}
+
+export const serviceMatchSchema = strictObject({
+  name: Type.String({ minLength: 1, maxLength: 256 }),
+  definition: Type.Object({}),
+  isDryRun: Type.Optional(Type.Boolean()),
+  isForced: Type.Optional(Type.Boolean()),
+});

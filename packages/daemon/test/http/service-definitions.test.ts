@@ -1,0 +1,40 @@
+import { fitted } from '@systole/services/recipes/fitted';
+import { expect, test } from 'vitest';
+import { OneNode } from './one-node.ts';
+
+async function cluster() {
+  const one = new OneNode();
+  one.bound.add('bob').add('carol');
+  const root = one.client('root');
+  const script = `property enable-acl=true fencing-enabled=false
+primitive web ocf:systole:command params command=run environment="KEY=hunter2"
+role reader read cib
+role owner write xpath:"//primitive[@id='web']"
+acl_target bob reader
+acl_target carol owner`;
+  await root.replace(fitted((await root.cib()).configuration, 'test', script));
+  return { root, bob: one.client('bob'), carol: one.client('carol') };
+}
+
+test('a definition is read without its secrets, and only with full read access', async () => {
+  const { root, bob, carol } = await cluster();
+  const definition = { commands: ['run'], env: { KEY: '******' } };
+  for (const client of [root, bob])
+    expect(await client.getServiceDefinition({ name: 'web' })).toEqual({ name: 'web', definition, manualEdits: [] });
+  await expect(carol.getServiceDefinition({ name: 'web' })).rejects.toMatchObject({ code: 'permission' });
+  await expect(root.getServiceDefinition({ name: 'wbe' })).rejects.toMatchObject({ code: 'notFound' });
+});
+
+test('a change, and even its dry run, requires full write access and a valid definition', async () => {
+  const { root, bob, carol } = await cluster();
+  const request = { name: 'web', definition: { commands: 'run' }, isDryRun: true };
+  for (const client of [bob, carol])
+    await expect(client.matchService(request)).rejects.toMatchObject({ code: 'permission' });
+  expect((await root.matchService(request)).remarks).toEqual(['root: web']);
+  await expect(root.matchService({ name: 'web', definition: { commands: 'run', chek: 'true' } })).rejects.toMatchObject(
+    {
+      code: 'invalid',
+      details: { problems: [{ option: 'chek', nearest: 'check' }] },
+    },
+  );
+});
