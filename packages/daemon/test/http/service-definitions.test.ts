@@ -7,7 +7,7 @@ async function cluster() {
   one.bound.add('bob').add('carol');
   const root = one.client('root');
   const script = `property enable-acl=true fencing-enabled=false
-primitive web ocf:systole:command params command=run environment="KEY=hunter2"
+primitive web ocf:systole:command params command=run environment="KEY=hunter2 PORT=80"
 role reader read cib
 role owner write xpath:"//primitive[@id='web']"
 acl_target bob reader
@@ -18,9 +18,13 @@ acl_target carol owner`;
 
 test('a definition is read without its secrets, and only with full read access', async () => {
   const { root, bob, carol } = await cluster();
-  const definition = { commands: ['run'], env: { KEY: '******' } };
-  for (const client of [root, bob])
+  for (const [client, PORT] of [
+    [root, '80'],
+    [bob, '******'],
+  ] as const) {
+    const definition = { commands: ['run'], env: { KEY: '******', PORT } };
     expect(await client.getServiceDefinition({ name: 'web' })).toEqual({ name: 'web', definition, manualEdits: [] });
+  }
   await expect(carol.getServiceDefinition({ name: 'web' })).rejects.toMatchObject({ code: 'permission' });
   await expect(root.getServiceDefinition({ name: 'wbe' })).rejects.toMatchObject({ code: 'notFound' });
 });

@@ -1,5 +1,5 @@
 /** Compares definitions, and prints their values without secrets. */
-import { hidden, maskValue, maskVariable } from '@systole/cib';
+import { hidden, isSecretName, maskValue, maskVariable } from '@systole/cib';
 import { canonicalIp, sh } from '@systole/kernel';
 import {
   type Definition,
@@ -52,10 +52,19 @@ export const mapSecrets = (
     return Object.fromEntries(Object.entries(value).map(([name, text]) => [name, replace(text, key, name)]));
   });
 
+/** Any variable may be a secret, so only those that clearly are none keep their values: ports, addresses, paths and well-known settings. */
+const isPlainSetting = (name: string, value: string): boolean =>
+  !isSecretName(name) &&
+  (/^(?:true|false|\d{1,3}(?:\.\d{1,3}){3}|(?:\/[a-z][a-z\d._-]{0,19})+\/?)$/.test(value) ||
+    (/(?:^|_)(?:PORT|HOST|ENV|LEVEL|MODE|WORKERS|THREADS|TIMEOUT|DEBUG|TZ|LANG)$/.test(name) &&
+      /^[\w./-]+$/.test(value)));
+
+/** For every output of a definition. A user who may not read secrets gets a configuration in which all variables are already masked. */
 export const withoutSecrets = (definition: Definition): Definition =>
-  mapSecrets(definition, (text, key, variable) =>
-    variable === undefined ? maskValue(key, text) : maskVariable(`${variable}=${text}`).slice(variable.length + 1),
-  );
+  mapSecrets(definition, (text, key, variable) => {
+    if (variable === undefined) return maskValue(key, text);
+    return isPlainSetting(variable, text) ? text : maskVariable(`${variable}=${text}`).slice(variable.length + 1);
+  });
 
 /** The mask of a variable needs no quotes. */
 export const shownWords = (definition: Definition, key: OptionKey): readonly string[] =>

@@ -57,15 +57,19 @@ function volumeRequest(given: Definition): Pick<ServiceRequest, 'storage' | 'pro
 /** A masked value stands for the secret that the service already has. @throws SystoleError `invalid` if it has none. */
 function withKeptSecrets(name: string, definition: Definition, current: Definition): Definition {
   const masked = withoutSecrets(current);
-  return mapSecrets(definition, (text, key, variable) => {
+  const missing: string[] = [];
+  const result = mapSecrets(definition, (text, key, variable) => {
     if (!text.includes(hidden)) return text;
     const kept =
       variable === undefined ? wordsOf(current, key)[wordsOf(masked, key).indexOf(text)] : current.env?.[variable];
     if (kept !== undefined && (variable === undefined || text === hidden)) return kept;
-    throw invalid(
+    missing.push(
       `${[shellName(key), variable ?? []].flat().join(' ')} of ${name} has the mask ${hidden} in place of a secret; enter the real value`,
     );
+    return text;
   });
+  if (missing.length > 0) throw invalid(missing.join('\n'));
+  return result;
 }
 
 /** For a service that does not exist yet. `definition` has been validated. */

@@ -14,9 +14,9 @@ import { addRoute, type Outcome, type SomeHandlers } from '../request/dispatch.t
 import type { DraftPermissions } from '../request/draft-actions.ts';
 import { type App, type AppContext, refuse } from '../request/respond.ts';
 
-/** The caller must be allowed to read everything. */
-function definedService({ node }: Backend, name: string): Outcome<DefinedService> {
-  const { configuration } = node.cib;
+/** The caller must be allowed to read everything. One who may not change the service sees no value of a variable. */
+function definedService(access: CallerAccess, name: string): Outcome<DefinedService> {
+  const { configuration } = access.cib();
   try {
     const service = serviceNamed(configuration, name);
     const loaded = loadService(configuration, service);
@@ -33,7 +33,7 @@ function definedService({ node }: Backend, name: string): Outcome<DefinedService
 
 export function serviceDefinitionHandlers(backend: Backend) {
   return {
-    getServiceDefinition: ({ query }) => definedService(backend, query.name ?? ''),
+    getServiceDefinition: ({ query, access }) => definedService(access, query.name ?? ''),
     matchService: ({ body, access }) => {
       const { definition, problems } = parseDefinition(body.definition);
       const texts = [nameProblem(body.name) ?? [], problems.map(({ text }) => text)].flat();
@@ -50,7 +50,7 @@ function formOf(
 ): Outcome<ServiceForm> {
   const service =
     access.refusalToReadAll('read the definition of a service') ??
-    (name === undefined ? undefined : definedService(backend, name));
+    (name === undefined ? undefined : definedService(access, name));
   if (service?.ok === false) return service;
   const { status } = backend.node.cib;
   const procedure = procedureOfRun(status, run);
