@@ -1,6 +1,7 @@
 /** Lists what the resources of a service have, or lack, in comparison with its stored definition. */
 import {
   type Configuration,
+  configuredNames,
   constraintPurpose,
   maskValue,
   namedResources,
@@ -45,13 +46,14 @@ export function manualEdits(
     return new Map([top, ...own, ...addresses].map((one) => [one.id, settingsOf(one)]));
   });
   const { top, own, addresses } = layoutOf(configuration, service);
+  const names = configuredNames(configuration);
   const values = [...new Set([top, ...own, ...addresses])].flatMap((resource) => {
     const [live, [planned, unedited]] = [settingsOf(resource), plans.map((plan) => plan.get(resource?.id ?? ''))];
     return [...new Set([...live.keys(), ...(planned?.keys() ?? [])])].flatMap((name) => {
       const [before, after] = [planned?.get(name), live.get(name)];
       if (before === after || unedited?.get(name) === after) return [];
       const shown = (value: string | undefined): string => (value === undefined ? '(none)' : maskValue(name, value));
-      return `${resource?.id} ${name}: ${shown(before)} → ${shown(after)}`;
+      return `${names.of(resource?.id ?? service.name)} ${name}: ${shown(before)} → ${shown(after)}`;
     });
   });
   const members = (top === undefined ? [] : resourcesWithin(top)).filter(

@@ -4,6 +4,7 @@ import {
   clusterOption,
   clusterWait,
   type Configuration,
+  configuredNames,
   fastFailoversOf,
   type Lease,
   type RecoveryClass,
@@ -37,9 +38,13 @@ export function describeFailover(configuration: Configuration, ids: readonly str
       reason: whyNotStateless(configuration, slowest) ?? '',
     };
   }
+  const names = configuredNames(configuration);
   const starts = ids
     .flatMap((id) => recoveryOf(configuration, id).startsAfter ?? [])
-    .map(({ order, other }) => `the order ${order} starts it after ${other}`);
+    .map(
+      ({ order, other }) =>
+        `${names.meaningOf(order) === undefined ? `the order ${order} starts it` : 'it starts'} after ${names.serviceOf(other)}`,
+    );
   return { recoveryClass: 'stateless', reason: ['stateless', ...new Set(starts)].join('; ') };
 }
 

@@ -87,7 +87,6 @@ export async function show(context: Context, name: string): Promise<void> {
     ...(failover === undefined
       ? []
       : [['failover waits for', `${failover.waitsFor ?? 'nothing'} (${failover.reason})`]]),
-    ['resources', service.ids.join(', ')],
   ];
   context.answer(facts, table(rows.map(([option = '', value = '']) => [`${option}:`, value])));
 }
