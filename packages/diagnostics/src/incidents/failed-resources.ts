@@ -1,6 +1,6 @@
 /** One incident for resources that failed in the same way, together with the services that are stopped because of it. */
 import type { FailureRow, Incident, StatusFinding } from '@systole/api';
-import { commandFor, isCheckFailure, resourceIdOf, type ResourceNames } from '@systole/cib';
+import { commandFor, isCheckFailure, isRollingBackChange, resourceIdOf, type ResourceNames } from '@systole/cib';
 import { isRefusedStop, sh } from '@systole/kernel';
 import { cleanUp, start } from '@systole/language/edits/remedies';
 import { slowCheckHints } from '../findings/health-checks.ts';
@@ -95,6 +95,8 @@ function incidentOf(alike: readonly [Failed, ...Failed[]], situation: Situation)
   const [{ service: own }] = alike;
   // With all nodes in standby, the failures are not the reason why the service is stopped.
   let service: Service = isStopped(own) && isAllInStandby(situation.report) ? { ...own, state: 'unwanted' } : own;
+  if (own.state === 'unwanted' && isRollingBackChange(situation.report, situation.names.serviceOf(own.name)))
+    service = { ...own, state: 'down' };
   // Only a failed promotion explains a missing primary. Otherwise, that is an incident of its own.
   if (
     own.state === 'no-primary' &&

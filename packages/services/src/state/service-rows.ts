@@ -14,6 +14,7 @@ import { replicationLabel } from '@systole/api/resource-rows';
 import { isRunning } from '@systole/api/service-rows';
 import {
   type Configuration,
+  isRollingBackChange,
   type Lease,
   metaAttribute,
   resourceIdOf,
@@ -57,6 +58,8 @@ type Report = Pick<
   | 'transition'
   | 'impairedStandbys'
   | 'reachability'
+  | 'procedure'
+  | 'concurrent'
 >;
 type Primitive = Service<ResourceRow>;
 type Verdict = Pick<ServiceRow, 'state' | 'reason' | 'isUnmonitored'>;
@@ -140,8 +143,12 @@ export function serviceRows(
       ...defined({ clients, failover, data: service.data }),
     };
     const expectsReplica = Math.min(service.instancesMax ?? Infinity, report.nodes.length) > 1;
+    const whileStopped: Verdict =
+      isStopped && isRollingBackChange(report, service.name)
+        ? { state: 'changing', reason: 'a change is being rolled back' }
+        : { state: 'stopped' };
     const verdict: Verdict = isStopped
-      ? { state: 'stopped' }
+      ? whileStopped
       : (outage([...new Set([...(volume ? [volume] : []), ...servers.primitives, ...own])], report) ??
         failingCheck(servers, now) ??
         lostClients(verdicts) ??

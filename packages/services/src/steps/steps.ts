@@ -189,10 +189,10 @@ export function changeSteps(plan: ServiceChange): readonly ServiceStep[] {
 }
 
 /** Undoes a change. Its new programs are stopped first, however long that takes, because their units may be started again afterwards. */
-function withdrawing({ change, stop }: ServiceChange, timeoutMs: number): readonly Action<ServiceMemory>[] {
+function withdrawing({ name, change, stop }: ServiceChange, timeoutMs: number): readonly Action<ServiceMemory>[] {
   const text = 'restoring the configuration';
   if (stop === undefined) return [{ text, decide: ({ cib }) => restored(cib, change) }];
-  const stopText = `stopping ${stop.primitives.join(', ')}`;
+  const stopText = `stopping ${name}`;
   return [
     { text: stopText, edit: applying(stop.change) },
     { text: stopText, timeoutMs, decide: (round) => (areStopped(round, stop.primitives) ? done : undefined) },

@@ -6,6 +6,7 @@ import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { inject } from '@systole/pe';
+import { newProcedure } from '@systole/procedures/driven-record';
 import { readCib } from '@systole/status/status-report';
 import { expect, test } from 'vitest';
 import { renderStatus } from '../../../cli/src/render/status.ts';
@@ -190,4 +191,17 @@ test('a bundle is degraded while a replica is stopped, or its primitive is unhea
   expect(collectFindings(statusOf(cib, { degraded }), present.now)).toMatchObject([
     { code: 'resource.unhealthy', about: { resource: 'www', node: 'n2' } },
   ]);
+});
+
+test('a service that the rollback of a change has stopped is not reported as stopped on request', () => {
+  const stopped = settled(edited(shop, ['resource stop wiki']), present);
+  const claim = { kind: 'service-set', node: 'n1', command: 'apply', input: {} };
+  const begun = newProcedure(claim, { runId: 'a', user: 'root', holder: 'n1' }, present.now);
+  const during = (progress: object): ServiceRow | undefined =>
+    serviceIn(stopped, 'wiki', {
+      procedure: { ...begun, data: { service: 'wiki', progress: JSON.stringify(progress) } },
+    });
+  expect(during({})?.state).toBe('stopped');
+  expect(during({ rollback: {} })).toMatchObject({ state: 'changing', reason: 'a change is being rolled back' });
+  expect(during({ rollback: {}, hasEnded: true })?.state).toBe('stopped');
 });

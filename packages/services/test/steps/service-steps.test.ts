@@ -151,7 +151,7 @@ describe('the rollback of service set', () => {
     const stop = { change: diff(web, web), primitives: ['web-server'] };
     const input: ServiceChange = { name: 'web', change, stop, outside, running };
     const { orders, step } = drive(begun(web, 'service-set', input), 'n1', reply);
-    expect([orders, step]).toEqual([['stop n2'], 'rolling back: stopping web-server']);
+    expect([orders, step]).toEqual([['stop n2'], 'rolling back: stopping web']);
   });
 
   test('restores the configuration of a hot standby whose roll has failed', () => {
