@@ -82,7 +82,7 @@ export async function runService(
   const result = await execute().finally(stopListening);
   const { rollback, isCancelled } = result;
   const isInterrupted = rollback !== undefined && isCancelled === true && interrupts > 0 && rollback.node === undefined;
-  return isInterrupted ? { ...result, rollback: { ...rollback, cause: 'interrupted', code: 'timedOut' } } : result;
+  return isInterrupted ? { ...result, rollback: { ...rollback, cause: 'interrupted', code: 'failed' } } : result;
 }
 
 /** Consecutive steps share their text, and only its first appearance is reported. A later round has described itself. */
