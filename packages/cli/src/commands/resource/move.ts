@@ -1,8 +1,15 @@
 /** `systole resource move`, `ban`, `clear` and `relocate`. */
 import type { StatusReport } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
-import { type Cib, commandFor, describeUnreachable, servicesOfConfiguration } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import {
+  type Cib,
+  commandFor,
+  describeUnreachable,
+  policyInput,
+  resourceIdOf,
+  servicesOfConfiguration,
+} from '@systole/cib';
+import { indented, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { namesWithin } from '@systole/language/edits/find';
 import * as edits from '@systole/language/edits/move';
@@ -62,9 +69,14 @@ export async function move(context: Context, args: readonly string[], level = 'r
     await untilFinished(context, committed, wanted);
   } catch (error) {
     if (!(error instanceof SystoleError) || error.code !== 'failed') throw error;
-    throw new SystoleError('failed', `${error.message}; for details: systole explain ${names.serviceOf(id)}`, {
-      details: error.details,
-    });
+    const { outages: _outages, troubles: _troubles, ...details } = error.details;
+    const explain = `systole ${level === 'service' ? 'service ' : ''}explain ${names.serviceOf(id)}`;
+    const causes = await whyNotMoved(context, id, target.node, [...moved, ...(service?.ids ?? [])]);
+    throw new SystoleError(
+      'failed',
+      `${error.message}; for details: ${explain}${causes.length === 0 ? '' : indented(causes)}`,
+      { details },
+    );
   }
   const cib = await liveCib(context);
   const constraints = cib.configuration.constraints.filter((each) => !ids.includes(each.id));
@@ -73,6 +85,40 @@ export async function move(context: Context, args: readonly string[], level = 'r
   context.remark(
     `${names.isOfService(id) ? 'The move' : ids.join(', ')} remains in effect, because without it the cluster would: ${effects.join('; ')}. Remove it with: ${commandFor(names, 'clear', id)}`,
   );
+}
+
+/** What keeps the resource from running on the node, and the incidents of `own`, which are it and the rest of its service. */
+async function whyNotMoved(
+  context: Context,
+  id: string,
+  node: string | undefined,
+  own: readonly string[],
+): Promise<readonly string[]> {
+  const [{ schedule }, { explainResource }, { incidentHeadline }] = await Promise.all([
+    import('@systole/pe'),
+    import('@systole/diagnostics/decision/explain'),
+    import('@systole/diagnostics/incidents/format'),
+  ]);
+  const answers = explainResource(schedule(policyInput(await liveCib(context), 'recorded'), present()), id);
+  const places = answers.flatMap(({ where }) => where.filter((one) => one.node === node));
+  const isRuledOut = places.every(({ score = -1 }) => score < 0);
+  const placement = answers.every(({ wanted }) => wanted === undefined)
+    ? answers.map(({ sentence }) => sentence)
+    : places.flatMap(({ reasons }) =>
+        isRuledOut
+          ? [`it cannot run on ${node}: ${reasons.map((one) => one.trim().replace(/ +/, ' ')).join('; ')}`]
+          : [],
+      );
+  const { incidents = [] } = await context.client.status();
+  const related = incidents.filter(({ resources }) => resources.some((one) => own.includes(resourceIdOf(one))));
+  return [
+    ...placement.slice(0, 1),
+    ...related.flatMap((one) => [
+      incidentHeadline(one, Date.now()),
+      ...one.details,
+      ...(one.next === undefined ? [] : [one.next]),
+    ]),
+  ];
 }
 
 /** @throws SystoleError `refused` if clients would lose a service that they can reach now. */
