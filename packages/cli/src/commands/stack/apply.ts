@@ -8,7 +8,7 @@ import { onInterrupt } from '../../shell/interrupt.ts';
 import { refusal } from '../../shell/working-copy.ts';
 import { readStack } from './file.ts';
 import { type Plan, planStack, type Step } from './plan.ts';
-import { runningServices } from './running.ts';
+import { definitionToRebuild, runningServices } from './running.ts';
 import { runJobs } from './schedule.ts';
 import { applyStep, asService, type Outcome, previewStep } from './steps.ts';
 
@@ -162,23 +162,46 @@ async function applyRows(
       (one) => one.predecessors.includes(name) && rows.get(one.name)?.result !== 'applied',
     );
     if (entry !== undefined || running === undefined || row?.result !== 'applied' || !isAbandoned) continue;
-    const restoring = { ...step, entry: { name, definition: running.definition } };
+    const definition = { ...definitionToRebuild(running), ...defined({ 'data-from': running.dataNode }) };
+    const restoring = { ...step, entry: { name, definition } };
     const restore = (own: Context): Promise<Outcome> => applyStep(own, restoring, commandOf(stack)).then(() => row);
     rows.set(name, await attempt({ ...row, result: 'restored' }, () => asService(context, name, mode, restore)));
   }
   return [...rows.values()];
 }
 
+/** A service that was stopped on request is not down. @throws SystoleError `failed` */
+async function needNoOutage(context: Context, rows: readonly Row[], outcome: string): Promise<void> {
+  const { services = [], quorate } = await context.client.status();
+  const outages = services
+    .filter(({ name }) => rows.some((row) => row.name === name && !isChange(row)))
+    .filter(({ state }) => state === 'down' || (state === 'unknown' && !quorate))
+    .map(
+      ({ name, state, reason = state }) => `${name}: ${reason}; for details: ${sh`systole service explain ${name}`}`,
+    );
+  if (outages.length > 0)
+    throw failure(
+      `the cluster matches the file, but ${outages.length === 1 ? 'a service is' : 'some services are'} down:${indented(outages)}\nApplied: ${outcome}`,
+      rows,
+    );
+}
+
 export async function applyStack(context: Context, stack: StackFile, mayRemove: boolean): Promise<void> {
   const { isDryRun } = context.options;
   const found = await preview(context, stack, !isDryRun);
-  if (isDryRun || !found.rows.some(isChange)) return context.answer(factsOf(found), describePreview(found));
+  if (isDryRun || !found.rows.some(isChange)) {
+    if (!isDryRun) await needNoOutage(context, found.rows, 'nothing');
+    return context.answer(factsOf(found), describePreview(found));
+  }
   if (!(await isConfirmed(context, found, mayRemove))) return;
   const rows = await applyRows(context, stack, found);
   const named = (result: Row['result']): string =>
     rows.flatMap((row) => (row.result === result ? `${row.name} (${row.action})` : [])).join(', ');
   const unfinished = rows.filter(({ result }) => result !== undefined && result !== 'applied');
-  if (unfinished.length === 0) return context.answer(factsOf({ ...found, rows }), `Applied: ${named('applied')}`);
+  if (unfinished.length === 0) {
+    await needNoOutage(context, rows, named('applied'));
+    return context.answer(factsOf({ ...found, rows }), `Applied: ${named('applied')}`);
+  }
   const left = unfinished.map(({ name, result }) => `${name} (${result})`).join(', ');
   throw failure(
     `the file was not applied completely:${indented(describeErrors(rows))}\nApplied: ${named('applied') || 'nothing'}\nNot applied: ${left}`,

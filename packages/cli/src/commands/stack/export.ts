@@ -1,5 +1,5 @@
 /** `systole export`: prints the cluster's services as a stack file, and warns about what that cannot express. */
-import { type Configuration, hidden, isSecretName } from '@systole/cib';
+import { type Configuration, hidden } from '@systole/cib';
 import { differingKeys, withoutSecrets } from '@systole/services/definition/differences';
 import { type Definition, keysOf, serviceOptions } from '@systole/services/definition/options';
 import { manualEdits } from '@systole/services/definition/manual-edits';
@@ -8,7 +8,7 @@ import { Document, isScalar, visit } from 'yaml';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { databaseKinds } from './databases.ts';
-import { type RunningService, runningServices } from './running.ts';
+import { dataOptions, definitionToRebuild, lacksDataOption, type RunningService, runningServices } from './running.ts';
 import { installedSchema } from './schema.ts';
 
 interface Exported {
@@ -16,19 +16,6 @@ interface Exported {
   /** Undefined if the file cannot describe the service. */
   readonly entry: object | undefined;
   readonly warnings: readonly string[];
-}
-
-/** Any variable may be a secret, so only those that clearly are none keep their values: ports, addresses, paths and well-known settings. */
-const isPlainSetting = (name: string, value: string): boolean =>
-  !isSecretName(name) &&
-  (/^(?:true|false|\d{1,3}(?:\.\d{1,3}){3}|(?:\/[a-z][a-z\d._-]{0,19})+\/?)$/.test(value) ||
-    (/(?:^|_)(?:PORT|HOST|ENV|LEVEL|MODE|WORKERS|THREADS|TIMEOUT|DEBUG|TZ|LANG)$/.test(name) &&
-      /^[\w./-]+$/.test(value)));
-
-function publicPart(definition: Definition): Definition {
-  const masked = withoutSecrets(definition);
-  const plain = Object.entries(definition.env ?? {}).filter(([name, value]) => isPlainSetting(name, value));
-  return plain.length === 0 ? masked : { ...masked, env: { ...masked.env, ...Object.fromEntries(plain) } };
 }
 
 /** Writes a single address without its list. */
@@ -64,7 +51,7 @@ async function exportService(
   }
   if (!service.isExpressible)
     return leftOut('it runs no unit, command or Compose project; save it with "systole configure save"');
-  const masked = publicPart(definition);
+  const masked = withoutSecrets(definition);
   const places = differingKeys(definition, masked).flatMap((key) =>
     key === 'env' ? Object.keys(masked.env ?? {}).filter((one) => masked.env?.[one] !== definition.env?.[one]) : key,
   );
@@ -75,8 +62,18 @@ async function exportService(
       : [`${name}: possible secrets in ${places.join(', ')} are written as ${hidden}. ${advice}`];
   // The entry has the edits that an option can express, so it is the baseline.
   const loaded = { ...loadService(configuration, service.parts), stored: definition, isStored: true };
-  const edits = manualEdits(configuration, service.parts, loaded).map((edit) => `a manual edit: ${edit}`);
-  return { name, entry: compact(masked), warnings: [...secrets, ...omitting(name, edits)] };
+  const edits = manualEdits(configuration, service.parts, loaded);
+  const omissions =
+    service.parts.isMarked || edits.length === 0
+      ? edits.map((edit) => `a manual edit: ${edit}`)
+      : [
+          `the settings of its hand-written resources that no option expresses; save them with "systole configure save"`,
+        ];
+  const entry = withoutSecrets(definitionToRebuild(service));
+  const data = lacksDataOption(entry)
+    ? [`${name}: its data location is not declared. Before you apply the file to another cluster, add ${dataOptions}`]
+    : [];
+  return { name, entry: compact(entry), warnings: [...secrets, ...data, ...omitting(name, omissions)] };
 }
 
 function render(services: object, warnings: readonly string[]): string {

@@ -1,10 +1,10 @@
 /** Decides which services a stack file removes, and in which order its entries and those removals can be applied. */
 import { didYouMean } from '@systole/language/text/suggest';
 import { refused } from '@systole/procedures/run';
-import type { Definition } from '@systole/services/definition/options';
+import { type Definition, withOptions } from '@systole/services/definition/options';
 import { ipsOf, isSameIp, isSameProgram, programsOf } from '@systole/services/definition/programs';
 import { byLine, type Entry, type Stack } from './file.ts';
-import type { RunningService } from './running.ts';
+import { dataOptions, definitionToRebuild, lacksDataOption, type RunningService } from './running.ts';
 
 export interface Step {
   readonly name: string;
@@ -29,6 +29,52 @@ const overlaps = (a: Definition, b: Definition): boolean =>
     (program) => program.kind !== 'command' && programsOf(b).some((other) => isSameProgram(program, other)),
   );
 
+/** The service that a new entry renames, if that has local data. */
+const formerWithData = (
+  { name, definition }: Entry,
+  running: readonly RunningService[],
+  names: readonly string[],
+): RunningService | undefined =>
+  running.some((one) => one.name === name) || (definition['local-data'] ?? definition.data) === undefined
+    ? undefined
+    : running.find(
+        (one) =>
+          !names.includes(one.name) &&
+          one.dataNode !== undefined &&
+          programsOf(one.definition).some((own) => programsOf(definition).some((other) => isSameProgram(own, other))),
+      );
+
+/** A renamed service keeps its data node. `local-data` changes nothing for a service that the cluster has already bound to a node. */
+function withKnownData(entry: Entry, running: readonly RunningService[], names: readonly string[]): Entry {
+  const { name, definition } = entry;
+  if (definition['data-from'] !== undefined) return entry;
+  const existing = running.find((one) => one.name === name);
+  if (existing?.dataNode !== undefined && lacksDataOption(existing.definition))
+    return { ...entry, definition: withOptions(definition, {}, ['local-data']) };
+  const node = formerWithData(entry, running, names)?.dataNode;
+  return node === undefined ? entry : { ...entry, definition: { ...definition, 'data-from': node } };
+}
+
+/** What would keep an entry from being added, or the service that it replaces from being restored. */
+function dataProblems(entry: Entry, running: readonly RunningService[], names: readonly string[]): readonly string[] {
+  const { name, definition, database } = entry;
+  const problems = running
+    .filter((one) => !names.includes(one.name) && overlaps(one.definition, definition))
+    .flatMap((one) => {
+      if ((one.database ?? one.parts.volume) !== undefined)
+        return `${name} would replace ${one.name}, which has replicated data; keep that name, or remove ${one.name} first`;
+      return lacksDataOption(definitionToRebuild(one))
+        ? `${name} would replace ${one.name}, which has no data option and could not be restored after a failure; first apply one to ${one.name}: ${dataOptions}`
+        : [];
+    });
+  if (database === undefined && lacksDataOption(definition) && !running.some((one) => one.name === name))
+    problems.push(`${name}: specify where it keeps its data: add ${dataOptions}`);
+  const former = formerWithData(entry, running, names);
+  if (former !== undefined && (definition['data-from'] ?? former.dataNode) !== former.dataNode)
+    problems.push(`${name} would replace ${former.name}, whose data is on ${former.dataNode}; correct data-from`);
+  return problems;
+}
+
 /** @throws LanguageProblems if an entry cannot be applied to this cluster. */
 function checkEntries(
   { entries, source }: Stack,
@@ -36,25 +82,14 @@ function checkEntries(
   preserved: readonly string[],
 ): void {
   const names = [...entries.map(({ name }) => name), ...preserved];
-  const problems = entries.flatMap(({ name, definition, database }) => {
+  const problems = entries.flatMap((entry) => {
+    const { name, definition, database } = entry;
     const { needs = [] } = definition;
     const path = ['services', name];
     const existing = running.find((one) => one.name === name);
     const isOtherKind = existing !== undefined && (!existing.isExpressible || existing.database !== database?.key);
-    // Its copies would keep the successor from being added, when the service is already gone.
-    const replicated = running.filter(
-      (one) =>
-        !names.includes(one.name) &&
-        (one.database ?? one.parts.volume) !== undefined &&
-        overlaps(one.definition, definition),
-    );
     return [
-      ...replicated.map((one) =>
-        source.problem(
-          path,
-          `${name} would replace ${one.name}, which has replicated data; keep that name, or remove ${one.name} first`,
-        ),
-      ),
+      ...dataProblems(entry, running, names).map((text) => source.problem(path, text)),
       ...(isOtherKind
         ? [
             source.problem(
@@ -91,12 +126,13 @@ function needNoOwnDependents(
 }
 
 export function planStack(stack: Stack, running: readonly RunningService[]): Plan {
-  const { entries } = stack;
-  const omitted = running.filter(({ name }) => !entries.some((entry) => entry.name === name));
+  const omitted = running.filter(({ name }) => !stack.entries.some((entry) => entry.name === name));
   const preserved = omitted.filter(({ isManaged }) => !isManaged).map(({ name }) => name);
   const removed = omitted.filter(({ isManaged }) => isManaged).map(({ name }) => name);
   checkEntries(stack, running, preserved);
   needNoOwnDependents(running, removed, preserved);
+  const names = [...stack.entries.map(({ name }) => name), ...preserved];
+  const entries = stack.entries.map((entry) => withKnownData(entry, running, names));
 
   const after = new Map([...entries.map(({ name }) => name), ...removed].map((name) => [name, new Set<string>()]));
   const prerequisites = (name: string): ReadonlySet<string> => {

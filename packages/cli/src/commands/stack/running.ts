@@ -1,5 +1,6 @@
 /** The cluster's services, as far as a stack file can describe them. */
-import { type Configuration, type ServiceParts, servicesOfConfiguration } from '@systole/cib';
+import { type Configuration, dataNodeOf, type ServiceParts, servicesOfConfiguration } from '@systole/cib';
+import { declaredStorage } from '@systole/services/definition/effects';
 import type { Definition } from '@systole/services/definition/options';
 import { programsOf } from '@systole/services/definition/programs';
 import { definitionOf } from '@systole/services/definition/stored';
@@ -10,6 +11,8 @@ export interface RunningService {
   readonly parts: ServiceParts;
   /** It contains secrets. */
   readonly definition: Definition;
+  /** The node to which its local data binds it, whether that data was declared or found. */
+  readonly dataNode: string | undefined;
   /** The key of its kind. */
   readonly database: string | undefined;
   /** An entry can describe it. */
@@ -27,8 +30,22 @@ export const runningServices = (configuration: Configuration): readonly RunningS
       name,
       parts,
       definition,
+      dataNode: dataNodeOf(configuration, name),
       database,
       isExpressible: programs > 0,
       isManaged: isMarked && programs > 0 && programs >= servers.length,
     };
   });
+
+/** Whether a new service with this definition would be refused until it specifies where it keeps its data. */
+export const lacksDataOption = (definition: Definition): boolean =>
+  definition.stateless !== true && definition.data === undefined && declaredStorage(definition) === undefined;
+
+export const dataOptions = '"no-data: true", "local-data: true", "shared-data: true", or "data" with "disk"';
+
+/**
+ * The definition that adds the service again. Only local data is taken from what the nodes have found: the search can miss files, and
+ * any other option would let the service fail over without them.
+ */
+export const definitionToRebuild = ({ definition, dataNode }: RunningService): Definition =>
+  lacksDataOption(definition) && dataNode !== undefined ? { ...definition, 'local-data': true } : definition;

@@ -1,7 +1,9 @@
 /** Previews or applies one step of a stack file, with the same functions as the `service` and setup commands. */
+import { needNode } from '@systole/services/definition/data-choice';
 import { type Difference, differences } from '@systole/services/definition/differences';
 import { type Definition, withOptions } from '@systole/services/definition/options';
-import { newRequest } from '@systole/services/definition/request';
+import { newRequest, wholeRequest } from '@systole/services/definition/request';
+import { loadService } from '@systole/services/definition/stored';
 import type { Context } from '../../shell/context.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { matchDefinition } from '../service/match.ts';
@@ -64,9 +66,13 @@ export async function previewStep(
     return await database.kind.match(context, database.values, { ...how, mayInspect: how.mayInspect && !isSuccessor });
   const before = running?.definition ?? {};
   const action = running === undefined ? 'added' : 'changed';
-  // A masked secret is refused now, while the predecessor still has it.
-  if (isSuccessor && running === undefined) newRequest(name, definition);
-  if (isSuccessor) return { action, differences: differences(before, definition) };
+  if (isSuccessor) {
+    // A masked secret, an impossible change or an unknown node is refused now, while the predecessor still runs.
+    if (running === undefined) newRequest(name, definition);
+    else wholeRequest(name, loadService((await context.client.cib()).configuration, running.parts), definition);
+    if (definition['data-from'] !== undefined) needNode(definition['data-from'], await context.client.status());
+    return { action, differences: differences(before, definition) };
+  }
   const { needs = [] } = definition;
   const present = needs.filter((need) => before.needs?.includes(need));
   if (present.length === needs.length) {

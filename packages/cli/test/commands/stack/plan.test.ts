@@ -9,13 +9,15 @@ import { runJobs } from '../../../src/commands/stack/schedule.ts';
 import { configured } from '../../support.ts';
 
 const managed = (name: string): string =>
-  `primitive ${name} systemd:${name} meta systole-service=${name} systole-role=main`;
+  `primitive ${name} systemd:${name} meta systole-service=${name} systole-role=main data-storage=none`;
 const needs = (name: string, other: string): string =>
   `order ${name}-after-${other} Mandatory: ${other} ${name} symmetrical=false`;
 
+const planned = (entries: string, ...running: readonly string[]) =>
+  planStack(readStack(`services: { ${entries} }`, 'stack.yaml'), runningServices(configured(running.join('\n'))));
+
 function plan(entries: string, ...running: readonly string[]) {
-  const stack = readStack(`services: { ${entries} }`, 'stack.yaml');
-  const { steps, preserved } = planStack(stack, runningServices(configured(running.join('\n'))));
+  const { steps, preserved } = planned(entries.replaceAll('units:', 'no-data: true, units:'), ...running);
   return { steps: steps.map(({ name, entry, after }) => `${entry ? '' : '-'}${name}<${after.join(',')}`), preserved };
 }
 
@@ -47,6 +49,21 @@ test('a database cannot be renamed', () => {
     'colocation tie inf: db-ip db:Promoted',
   ];
   expect(() => plan('new: { postgresql: {}, ip: 10.0.0.9 }', ...pair)).toThrow('new would replace db');
+});
+
+const undeclared = managed('wiki').replace(' data-storage=none', '');
+
+test('a renamed service keeps the node that has its local data', () => {
+  const bound = `${undeclared} data-node=n2`;
+  const { steps } = planned('new: { units: wiki, local-data: true }', bound);
+  expect(steps.at(-1)?.entry?.definition['data-from']).toBe('n2');
+  expect(() => planned('new: { units: wiki, local-data: true, data-from: n1 }', bound)).toThrow('whose data is on n2');
+});
+
+test('a missing data option is refused before anything is removed', () => {
+  expect(() => planned('new: { units: wiki }', managed('wiki'))).toThrow('new: specify where it keeps its data');
+  expect(() => plan('new: { units: wiki }', undeclared)).toThrow('could not be restored');
+  expect(planned('wiki: { units: wiki }', undeclared).steps).toHaveLength(1);
 });
 
 test('hand-written resources stay, and can be needed', () => {
