@@ -386,3 +386,20 @@ describe('without fencing', () => {
     ]);
   });
 });
+
+test('a service that the rollback of a change has stopped is down, not stopped on request', () => {
+  const failed = { resources: [stopped('www', { flags: ['disabled'] })], failures: [failure('www', 'n1')] };
+  expect(incidents(failed)[0]).toMatchObject({ level: 'warning', title: 'www is stopped on request' });
+  const procedure = {
+    runId: 'a',
+    kind: 'service-set',
+    node: 'n1',
+    holder: 'n1',
+    user: 'root',
+    command: 'apply',
+    startedAt: 990,
+    step: 'rolling back: stopping www',
+    data: { service: 'www', progress: '{"rollback":{}}' },
+  };
+  expect(incidents({ ...failed, procedure })[0]).toMatchObject({ level: 'down', title: 'www is not running' });
+});
