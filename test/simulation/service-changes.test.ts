@@ -35,7 +35,9 @@ test('a change that makes the service unreachable is undone at the first standby
 });
 
 test('a new service that cannot be reached at its address is removed again', () => {
-  expect(textOf('add', { isUnreachable: true })).toMatch(/service add standby: rolled back[^]*listens on 127.0.0.1:80, but not on/);
+  expect(textOf('add', { isUnreachable: true })).toMatch(
+    /service add standby: rolled back[^]*listens on 127.0.0.1:80, but not on/,
+  );
 });
 
 test.for(['add', 'remove'] as const)('the daemons finish a killed "service %s" during a reboot', (verb) => {

@@ -460,7 +460,7 @@ describe('by default', () => {
     expect(members.sent[0]?.message.subject).toContain('monitor of db on n1 failed');
   });
 
-  test('every event is sent once, and a first failure promptly, whichever members restart', () => {
+  test('every event is sent once, and a first failure promptly, whichever members restart', async () => {
     const names = ['n1', 'n2', 'n3'];
     const step = fc.record({
       action: fc.constantFrom('succeed', 'fail', 'restart', 'begin', 'end'),
@@ -492,6 +492,6 @@ describe('by default', () => {
           isFailure ? 40_000 : 1_840_000,
         );
     });
-    fc.assert(holds, { seed: 1, numRuns: 200 });
+    await fc.assert(holds, { seed: 1, numRuns: 200 });
   });
 });
