@@ -78,9 +78,9 @@ interface Told {
 const receivers = '10.77.0.250';
 
 const messages = `${web}
-alert chat systole:webhook meta digest=3s to http://${receivers}:8000/hook
-alert ops systole:mail attributes server=${receivers}:2525 from=cluster@example.com meta digest=3s to ops@example.com
-alert dead systole:webhook to http://${receivers}:9/nobody
+alert chat systole:webhook meta digest=3s summary=5s to http://${receivers}:8000/hook
+alert ops systole:mail attributes server=${receivers}:2525 from=cluster@example.com meta digest=3s summary=5s to ops@example.com
+alert dead systole:webhook meta summary=5s to http://${receivers}:9/nobody
 `;
 
 describe('webhook and email alerts', skipIf(notHere), () => {

@@ -61,5 +61,5 @@ test('a dry run requests nothing', async () => {
 test('only the primary can be the source of a repair', async () => {
   const { requests } = await run('finished 4', false, ['--source', 'n1']);
   expect(requests).toEqual([{ node: 'n1', values: { [attribute]: 'repair' } }]);
-  await expect(run('finished 4', false, ['--source', 'n2'])).rejects.toThrow('resource move wiki n2');
+  await expect(run('finished 4', false, ['--source', 'n2'])).rejects.toThrow('service move wiki n2');
 });
