@@ -119,6 +119,32 @@ async function take(machine: Machine, address: string): Promise<void> {
   await announce(machine, address);
 }
 
+/** Prints the connections that the daemon would share for tickle ACKs. */
+const listConnections = `
+const { kernelConnections } = await import('${root}/packages/daemon/src/host/connections/kernel-connections.ts');
+const { netlinkDumps } = await import('${root}/packages/linux/src/native/netlink-dump.ts');
+const kernel = kernelConnections(await netlinkDumps());
+await kernel.sockets(console.log);
+await kernel.translated(console.log);`;
+
+/** A connection through the director gets no tickle ACK, and survives the TCP resets of a planned move. */
+async function keepsConnection(address: string): Promise<void> {
+  const [lines, go] = [new Set<string>(), `/run/go-${address}`];
+  const request = `exec 3<>/dev/tcp/${address}/80; echo open; until [ -e ${go} ]; do sleep 0.1; done; printf 'GET / HTTP/1.0\\r\\n\\r\\n' >&3; cat <&3`;
+  client.start(['bash', '-c', request], (line) => lines.add(line.trim()));
+  await until('the connection is open', () => lines.has('open'), 30_000);
+  const listed = await first.run(process.execPath, '--input-type=module', '-e', listConnections);
+  if (listed.includes(Buffer.from(address.split('.').map(Number)).toString('hex')))
+    throw new Error(`a connection through ${address} would get a tickle ACK`);
+  await expectActions(first, { name: 'vip', instance: 'moved', parameters: { ip: address, nic: 'eth0' } }, [
+    ['migrate_to', 0],
+    ['stop', 0],
+  ]);
+  await take(first, address);
+  await client.run('touch', go);
+  await until('the open connection gets its response', () => lines.has('HTTP/1.1 200 OK'), 30_000);
+}
+
 await build();
 try {
   for (const server of servers) {
@@ -159,6 +185,7 @@ try {
       ['monitor', 0],
     ]);
     found(`${method}: 9 requests by round robin`, await spread(addresses[method], 9));
+    if (method === 'nat') await keepsConnection(addresses.nat);
     await expectActions(first, agent, [
       ['stop', 0],
       ['monitor', 7],
