@@ -139,7 +139,7 @@ property fencing-enabled=false
     await filter(lab, 'n2', 'input', `iifname != "lo" ip daddr ${address} tcp dport 8080`);
     await expect
       .poll(() => shell('status'), patiently)
-      .toMatch(/while it had the floating address.*service cleanup web/su);
+      .toMatch(/while it had the floating address.*resource cleanup web/su);
     await unfilter(lab, 'n2');
     await lab.systole('n1', 'resource', 'cleanup', 'web');
     await expect.poll(verdicts, patiently).toBe('web n1 reachable, web n2* reachable');

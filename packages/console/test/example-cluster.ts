@@ -352,6 +352,7 @@ function loadHistory(
     failovers: [
       failover(lostAt, {
         cause: lost,
+        subjects: ['n3'],
         phases,
         outages: ['nfs', 'uploads', 'volume'].map((id, index) => ({ resource: id, ms: 9800 - 400 * index })),
       }),
@@ -359,6 +360,7 @@ function loadHistory(
         id: 'tr_2',
         to: failedAt + 2100,
         cause: failed,
+        subjects: ['nginx', 'n1'],
         phases: [{ name: 'start', ms: 2100, text: 'nginx 0.4s' }],
         outages: [{ resource: 'nginx', ms: 2100 }],
       }),

@@ -46,5 +46,7 @@ test.for([
   ['Traceback (most recent call last):\n  File "x"\nImportError: no module boto3\n', 'ImportError: no module boto3'],
 ])("an agent's failure is reported with its cause: %#", ([stderr = '', cause]) => {
   const fencers = cluster({ ms: 100, code: 1, stderr });
-  expect(fencers.fence('alpha', 'gamma').setbacks?.[0]).toBe(`power on alpha: the agent exited with code 1: ${cause}`);
+  expect(fencers.fence('alpha', 'gamma').setbacks?.[0]).toBe(
+    `power on alpha, beta: the agent exited with code 1: ${cause}`,
+  );
 });
