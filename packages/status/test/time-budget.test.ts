@@ -18,8 +18,9 @@ async function shareOf(clients: number, costMs: number, isBusy: boolean): Promis
   };
   while (Date.now() - begin < 20_000) {
     for (; waiting < clients; waiting++) void ask();
-    vi.runOnlyPendingTimers();
     await setImmediate();
+    // A jump to the last pending timer would also follow those that other code in this worker has set.
+    vi.advanceTimersByTime(1);
   }
   return usedMs / (Date.now() - begin);
 }
