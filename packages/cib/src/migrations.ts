@@ -56,6 +56,8 @@ export function migrateHistory(state: ReplicaState): ReplicaState {
 }
 
 function originIn(command: string): Origin | undefined {
+  // No release without origins had these commands, and their changes have none.
+  if (/^service (?:start|stop|move|clear|cleanup|refresh) /.test(command)) return undefined;
   const [, verb, service] = /^service (\S+) ([^\s:]+)/.exec(command) ?? [];
   if (verb !== undefined && service !== undefined) {
     const run = /^(service (?:add|remove|deploy) .*?): /.exec(command)?.[1];
