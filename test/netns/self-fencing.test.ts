@@ -15,7 +15,7 @@ const reason = notHere ?? needs('/usr/bin/linux.uml', '/usr/sbin/sbd').unmet;
 
 const minutes = 60_000;
 /** The watchdog timeout that the guest sets. */
-const countdownMs = 2000;
+const countdownMs = 5000;
 /** The watchdog timeout that the guest sets when it runs two daemons. */
 const busyCountdownMs = 10_000;
 /** softdog and the guest's clock are coarse, and the host may be busy. */

@@ -9,7 +9,8 @@ import { run, sleep, tryRun, until } from '../../lab/command.ts';
 
 /** In User-Mode Linux, `/dev/watchdog` is a built-in device that does nothing. softdog is the second device. */
 const watchdog = '/dev/watchdog1';
-const countdownS = 2;
+/** In the guest, the rest of the startup can take more than 2 s after the daemon has armed the watchdog. */
+const countdownS = 5;
 /** The watchdog timeout for scenes in which two daemons, a shell and an agent share the guest's single CPU. */
 const busyCountdownS = 10;
 /** The daemon's startup timeout. The guest is many times slower than the host. */
