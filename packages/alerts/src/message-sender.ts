@@ -16,7 +16,7 @@ import { messageProgram } from './recipient-program.ts';
 import { allRecipients, isBuiltIn, keyOf, type Recipient, recipientsOf } from './recipients.ts';
 import { DeliveredEvents } from './delivered-events.ts';
 import { isForBuiltInSenders, type NotifiableEvent } from './notifiable-event.ts';
-import { messageDueAt, RepeatedFailures, urgencyOf, type Waiting } from './urgency.ts';
+import { latest, messageDueAt, RepeatedFailures, urgencyOf, type Waiting } from './urgency.ts';
 
 /** One run of a node's daemon. A restarted daemon is a different member, because it has lost its queue. */
 type Member = `${string}/${number}`;
@@ -219,7 +219,7 @@ export class MessageSender {
     if (ours.length === 0) return undefined;
     const times = [messageDueAt(ours, recipient, this.#procedureAt), nextAt];
     if (this.#leavingSince !== undefined && this.#members.length > 1) times.push(later(this.#leavingSince, leavingMs));
-    const readyAt = times.reduce((last, at) => (at > last ? at : last));
+    const readyAt = latest(times);
     // Partitions that merge can each have seen the same node leave. Their senders take turns, in order of rank.
     const turn = ours.some(({ event }) => event.kind === 'node') ? Math.max(0, this.#members.indexOf(this.#self)) : 0;
     return later(readyAt, turn * turnMs);

@@ -56,7 +56,7 @@ export interface Waiting {
 }
 
 const earliest = (times: readonly Instant[]): Instant => times.reduce((first, at) => (at < first ? at : first));
-const latest = (times: readonly Instant[]): Instant => times.reduce((last, at) => (at > last ? at : last));
+export const latest = (times: readonly Instant[]): Instant => times.reduce((last, at) => (at > last ? at : last));
 
 /**
  * When the next message is due. It takes all waiting events with it.
