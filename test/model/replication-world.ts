@@ -34,7 +34,7 @@ export interface World {
   lineages: number;
 }
 
-/** At its nth change, the action is killed, or is told that the change has failed, although it may have taken effect. */
+/** At its nth change, the action is killed, or the change returns an error, although it may have taken effect. */
 export interface Mishap {
   readonly at: number;
   readonly kind: 'killed' | 'refused' | 'unconfirmed';
