@@ -25,3 +25,19 @@ test.for([
   // The power cut alone loses less than a second.
   expect(/has lost the writes of \d{4}/u.test(transcript.lines().join())).toBe(losesWrites);
 });
+
+const restarts = (['asynchronous', 'synchronous'] as const).flatMap((guarantee) =>
+  [2, 3].flatMap((nodes) => [1, 2].map((node) => ({ guarantee, nodes, node }))),
+);
+
+test.for(restarts)('the $guarantee database of $nodes nodes keeps writing while daemon $node restarts', (restart) => {
+  const { guarantee, nodes, node } = restart;
+  const plain = databaseSettings(guarantee, nodes);
+  const settings = { ...plain, resources: plain.resources.map((one) => ({ ...one, prefers: 1 })) };
+  const entries = [
+    { at: 15_000, fault: { kind: 'operator', command: { type: 'maintenance', node, isOn: true } } as const },
+    { at: 18_000, fault: { kind: 'leave', node, forMs: 15_000 } as const },
+    { at: 50_000, fault: { kind: 'operator', command: { type: 'maintenance', node, isOn: false } } as const },
+  ];
+  expect(run({ seed: 1, settings, faultsMs: 60_000, entries }, shipped).violation).toBeUndefined();
+});

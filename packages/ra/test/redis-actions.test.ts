@@ -112,6 +112,23 @@ describe('a replica that follows a primary', () => {
     await node.act('monitor');
     expect([node.read('score@b'), node.read('replication-db@b')]).toEqual([score, expect.stringContaining(report)]);
   });
+
+  test.for([
+    ['stays while the link works', {}, {}, false],
+    ['detaches when the link is down', { master_link_status: 'down' }, {}, true],
+    ['detaches when the link is silent', { master_last_io_seconds_ago: 12 }, {}, true],
+    ['detaches from a server that is not the recorded primary', { master_host: 'c' }, {}, true],
+    ['detaches from a primary that is starting again', {}, { 'db-position@a': 'loading' }, true],
+    ['detaches if its promotion is forced', {}, { 'db-data-status@b': 'FORCED' }, true],
+  ] as const)('without an announced primary, %s', async ([, fields, files, isDetached]) => {
+    const node = await open({
+      'run/redis-db/following': '0',
+      '127.0.0.1.INFO': info({ ...replica, ...linked, ...fields }),
+      ...files,
+    });
+    await node.act('monitor');
+    expect(node.read('commands')?.includes('REPLICAOF')).toBe(isDetached);
+  });
 });
 
 test.for([

@@ -178,11 +178,22 @@ function* follow(member: Member, observed: Server, view: View, primary: string):
   return server;
 }
 
+/**
+ * A primary's announcement disappears with its daemon, which may only be restarting. Its writes depend on the standbys, so they stay while
+ * their links work. That is safe, because every promotion begins with an election.
+ */
+function* outlivesAnnouncement(member: Member, server: Server, view: View): Steps<boolean> {
+  const [primary] = view.record.members;
+  if (primary === undefined || view.announcements.has(primary) || server.link !== 'up') return false;
+  return isFollowing(member, server, view, primary) && !(yield* member.cluster.isForced());
+}
+
 /** Returns the latest observation. A server finishes loading its own data before it follows a primary. */
 export function* tendStandby(member: Member, server: Server, view: View): Steps<Server> {
   const primary = otherPrimary(member, view);
   if (primary !== undefined && (!server.isLoading || member.marks.has('following')))
     return yield* follow(member, server, view, primary);
+  if (yield* outlivesAnnouncement(member, server, view)) return server;
   yield* vote(member, yield* enterElection(member, server, view));
   return { ...server, link: 'down' };
 }

@@ -99,6 +99,8 @@ export type WorldEvent =
     }
   /** A database has acknowledged a write, although it lacks earlier ones that took its client this long. */
   | { readonly type: 'writesLost'; readonly machine: number; readonly lostMs: number }
+  /** A database has acknowledged a write, after none for this long. */
+  | { readonly type: 'writesResumed'; readonly machine: number; readonly pausedMs: number }
   /** A volume's copy is reported as in sync. It `has` all writes up to that number, and `had` these before its last rollback. */
   | { readonly type: 'copyInSync'; readonly machine: number; readonly has: number; readonly had: number }
   /** A recipient accepted an alert about these events. */

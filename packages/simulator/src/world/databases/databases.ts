@@ -50,6 +50,8 @@ interface Site {
   /** What would survive a power cut. */
   flushed: Log;
   definition: Definition | undefined;
+  /** When it last received anything from its primary. */
+  heardAt: number;
   /** When each fault ends. */
   readonly until: Partial<Record<DatabaseFault['what'], number>>;
 }
@@ -59,6 +61,8 @@ const TICK_MS = 100;
 /** Redis flushes its append-only file every second. */
 const FLUSH_TICKS = 10;
 const RESPONSE_MS = 5000;
+/** A standby notices that its primary is silent after this time. */
+const LINK_TIMEOUT_MS = 10_000;
 
 const begun: Readonly<Record<string, ServiceState>> = { promote: 'promoting', demote: 'demoting', stop: 'stopping' };
 
@@ -80,7 +84,7 @@ export class Databases {
     this.#clock = { now: () => events.now, newLineage: () => `id${(this.#draws += 1)}` };
     this.#sites = firstMachines(settings.nodes).map((id) => {
       const server = blankServer(machineName(id));
-      return { id, server, marks: new Map(), flushed: undefined, definition: undefined, until: {} };
+      return { id, server, marks: new Map(), flushed: undefined, definition: undefined, heardAt: 0, until: {} };
     });
     events.after(TICK_MS, () => this.#tick());
   }
@@ -152,7 +156,9 @@ export class Databases {
     const awake = this.#sites.filter((site) => this.#isAwake(site));
     for (const site of awake) {
       const primary = this.#siteOf(site.server.process?.upstream);
+      if (this.#parts.events.now - site.heardAt > LINK_TIMEOUT_MS) disconnect(undefined, site.server);
       if (primary === undefined || !this.#canReach(site, primary)) continue;
+      if (awake.includes(primary)) site.heardAt = this.#parts.events.now;
       if (primary.server.process?.isPrimary !== true) disconnect(primary.server, site.server);
       else if (awake.includes(primary))
         this.#model.replicate(primary.server, site.server, this.#has(site, 'lagging') ? 0 : 20, this.#clock);
@@ -170,6 +176,9 @@ export class Databases {
     for (let one = this.#acknowledged; one !== undefined && !contains(entry, one); one = one.previous)
       if (this.#acknowledgedIds.has(one.id)) lost += 1;
     if (lost > 0) this.#parts.see({ type: 'writesLost', machine, lostMs: lost * TICK_MS });
+    const pausedMs = this.#parts.events.now - this.#acknowledgedAt;
+    if (this.#acknowledged !== undefined && pausedMs > 2 * TICK_MS)
+      this.#parts.see({ type: 'writesResumed', machine, pausedMs });
     this.#acknowledged = entry;
     this.#acknowledgedAt = this.#parts.events.now;
     this.#acknowledgedIds.add(entry.id);
@@ -247,7 +256,7 @@ export class Databases {
         node: site.server.node,
         nodes: this.#sites.map(({ server }) => server.node),
         delay: () => this.#delay(),
-        cib: () => daemons.of(site.id)?.cib,
+        cib: () => daemons.of(site.id)?.daemon.node?.cib,
         ask: (request) => ask(events, daemons, site.id, request),
         isBound: (node) => this.#isBound(site.id, node),
       }),
