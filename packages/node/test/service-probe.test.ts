@@ -111,6 +111,11 @@ test.for([
   ['colocation c inf: web ip', true],
   ['colocation c -inf: files web', false],
   ['order o Mandatory: files web', false],
+  [
+    'primitive disk ocf:linbit:drbd\nclone disks disk meta promotable=true\ncolocation c inf: files disks:Promoted',
+    false,
+  ],
+  ['primitive ping ocf:pacemaker:ping\nclone pings ping\ncolocation c inf: files pings', false],
 ] as const)('with "%s", the address may be meant for another service: %s', ([constraint, sharesAddresses]) => {
   const script = `primitive rsync systemd:rsync\nprimitive ip ocf:systole:vip params ip=${ip}\ngroup files rsync ip`;
   const services = probedServices(configured(`${script}\nprimitive web systemd:nginx\n${constraint}`));

@@ -36,7 +36,7 @@ export interface ProbedService {
   readonly isManaged: boolean;
   readonly servers: readonly string[];
   readonly addresses: readonly { readonly id: string; readonly ip: string }[];
-  /** Its addresses are only inferred to be its own, and a service without any is colocated with it. */
+  /** Its addresses are only inferred to be its own, and a server without any is colocated with it. */
   readonly sharesAddresses?: boolean;
   /** The ports that its configuration names, each with its health check if it has one. */
   readonly ports: readonly { readonly port: number; readonly check?: string }[];
@@ -58,9 +58,29 @@ function agentPort({ agent, parameters }: Primitive): number | undefined {
   return port !== undefined && Number.isInteger(port) && port > 0 && port < 65_536 ? port : undefined;
 }
 
-/** The resources that are colocated with a service that has no address of its own. */
-function companionsIn({ constraints }: Configuration, services: readonly ServiceParts[]): ReadonlySet<string> {
-  const withoutAddress = new Set(services.flatMap(({ addresses, ids }) => (addresses.length === 0 ? ids : [])));
+/** Storage, lock managers and node checks, which no client reaches through a floating address. */
+const clientlessAgents: ReadonlySet<string> = new Set(
+  'check controld drbd ethmonitor Filesystem LVM LVM-activate lvmlockd ping pingd ZFS'.split(' '),
+);
+
+const mayServeClients = ({ agent }: Primitive): boolean =>
+  agent?.class !== 'stonith' && !(agent?.class === 'ocf' && clientlessAgents.has(agent.type));
+
+/** The resources that are colocated with a service that may have clients, but has no address of its own. */
+function companionsIn(
+  { constraints, resources }: Configuration,
+  services: readonly ServiceParts[],
+): ReadonlySet<string> {
+  const serving = new Set(
+    allPrimitives(resources)
+      .filter(mayServeClients)
+      .map(({ id }) => id),
+  );
+  const withoutAddress = new Set(
+    services.flatMap(({ addresses, servers, ids }) =>
+      addresses.length === 0 && servers.some((id) => serving.has(id)) ? ids : [],
+    ),
+  );
   const colocated = constraints.filter((one) => one.kind === 'colocation' && (one.score ?? 0) >= 0).map(namedResources);
   return new Set(colocated.filter((ids) => ids.some((id) => withoutAddress.has(id))).flat());
 }
