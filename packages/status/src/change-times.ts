@@ -36,10 +36,12 @@ const word = (value: unknown): string => (typeof value === 'string' ? value : ''
 
 export class ChangeTimes {
   readonly #departures = new Map<string, Departure>();
-  readonly #endings = new Map<string, number>();
+  /** Undefined once the resource has started again. A power cut stops it without an event. */
+  readonly #endings = new Map<string, number | undefined>();
   /** By `outputKey`; the most recent failure is last. */
   readonly #outputs = new Map<string, RecordedFailure>();
   readonly #restarted = new Set<string>();
+  readonly #recovered = new Set<string>();
   readonly #failedStops = new Map<string, EventRow>();
   #quorumLostAt: number | undefined;
   #forcedStops: readonly ForcedStop[] = [];
@@ -49,13 +51,17 @@ export class ChangeTimes {
     events.listen((row) => this.#handle(row));
   }
 
-  get facts(): Pick<FindingFacts, 'departures' | 'endings' | 'outputOf' | 'resultOf' | 'restarted' | 'quorumLostAt'> {
+  get facts(): Pick<
+    FindingFacts,
+    'departures' | 'endings' | 'outputOf' | 'resultOf' | 'restarted' | 'recovered' | 'quorumLostAt'
+  > {
     return {
       departures: this.#departures,
       endings: this.#endings,
       outputOf: (failure) => this.#recorded(failure)?.output,
       resultOf: (failure) => this.#recorded(failure)?.outcome,
       restarted: this.#restarted,
+      recovered: this.#recovered,
       ...defined({ quorumLostAt: this.#quorumLostAt }),
     };
   }
@@ -110,8 +116,11 @@ export class ChangeTimes {
       case 'quorum.held':
         this.#quorumLostAt = undefined;
         break;
+      case 'cluster.settled':
+        for (const name of this.#restarted) this.#recovered.add(name);
+        break;
       case 'resource.failed':
-        this.#restarted.delete(resourceIdOf(word(fields['resource'])));
+        this.#forgetRecovery(resourceIdOf(word(fields['resource'])));
         if (fields['operation'] === 'stop') this.#failedStops.set(node, row);
         this.#recordOutput(row);
         this.#ended(fields, at);
@@ -129,7 +138,14 @@ export class ChangeTimes {
   }
 
   #started(name: string): void {
-    if (this.#endings.has(name)) this.#restarted.add(name);
+    if (!this.#endings.has(name)) return;
+    this.#endings.set(name, undefined);
+    this.#restarted.add(name);
+  }
+
+  #forgetRecovery(name: string): void {
+    this.#restarted.delete(name);
+    this.#recovered.delete(name);
   }
 
   #ended({ resource }: EventRow['fields'], at: number): void {
@@ -139,7 +155,7 @@ export class ChangeTimes {
     const [oldest] = this.#endings.keys();
     if (this.#endings.size <= resourcesMax || oldest === undefined) return;
     this.#endings.delete(oldest);
-    this.#restarted.delete(oldest);
+    this.#forgetRecovery(oldest);
   }
 
   #recordOutput({ at, fields }: EventRow): void {

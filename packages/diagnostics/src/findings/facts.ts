@@ -19,7 +19,7 @@ export interface FindingFacts {
   /** Set if this node's TLS certificate expires soon or its replacement cannot be loaded. */
   readonly certificateProblem?: string;
   /** When each stopped resource last ran, as Unix time in milliseconds. */
-  readonly endings: ReadonlyMap<string, number>;
+  readonly endings: ReadonlyMap<string, number | undefined>;
   /** Since when each service that had been up is unavailable, as Unix time in milliseconds. */
   readonly interruptions?: ReadonlyMap<string, number>;
   /** The same for all services, including those that are waiting for their first start. */
@@ -30,6 +30,8 @@ export interface FindingFacts {
   readonly resultOf?: (failure: FailureRow) => Pick<FailureRow, 'reason' | 'result'> | undefined;
   /** The resources that have started successfully since their last failure. */
   readonly restarted?: ReadonlySet<string>;
+  /** Those of them whose recovery, which may include a promotion, is over, because the cluster has been idle since. */
+  readonly recovered?: ReadonlySet<string>;
   /** The top-level resources that one cannot run without, because of mandatory constraints. */
   readonly needs?: (resource: string) => readonly string[];
   readonly antiColocations?: readonly Colocation[];

@@ -10,7 +10,7 @@ import { isSteady } from './running.ts';
 export function interruptionFindings(
   report: StatusReport,
   now: number,
-  { interruptions = new Map<string, number>() }: FindingFacts,
+  { interruptions = new Map<string, number>(), waits = interruptions }: FindingFacts,
 ): readonly StatusFinding[] {
   const { transition, quorate, degraded = [] } = report;
   if (!quorate || interruptions.size + degraded.length === 0) return [];
@@ -21,12 +21,14 @@ export function interruptionFindings(
     const { name, isFenceDevice } = service;
     const since = isUnavailable(service) ? downSince(service) : toleratedSince(service, report);
     if (since === undefined || now - since < toleratedInterruptionMs || isFenceDevice) return [];
+    // If this node was down when the outage began, other nodes may have kept the service up for much longer.
+    const isWitnessed = !isUnavailable(service) || since >= (waits.get(name) ?? Infinity);
     return [
       {
         code: 'resource.interrupted',
         level: 'error',
         text: `${namesIn(report).of(name)} has been unavailable for more than ${toleratedInterruptionMs / 1000} s`,
-        since,
+        ...(isWitnessed && { since }),
         advice: `for details: ${historyCommand(namesIn(report), name)}`,
         about: { resource: name },
         cures: [],

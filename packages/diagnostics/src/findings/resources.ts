@@ -275,7 +275,7 @@ function are(report: StatusReport, ids: readonly string[]): string {
   return `${listed(names)} ${names.length === 1 ? 'is' : 'are'}`;
 }
 
-const aboutToStart = ({ transition: { remaining = [] } }: StatusReport): readonly string[] =>
+export const aboutToStart = ({ transition: { remaining = [] } }: StatusReport): readonly string[] =>
   remaining.map(({ resource = '' }) => resourceIdOf(resource));
 
 const awaitsTicket = ({ flags }: ResourceRow): boolean => flags.includes('awaits-ticket');

@@ -4,7 +4,7 @@ import { commandFor, isCheckFailure, isRollingBackChange, resourceIdOf, type Res
 import { isRefusedStop, sh } from '@systole/kernel';
 import { cleanUp, start } from '@systole/language/edits/remedies';
 import { slowCheckHints } from '../findings/health-checks.ts';
-import { failCountInfinity, logCommand } from '../findings/resources.ts';
+import { aboutToStart, failCountInfinity, logCommand } from '../findings/resources.ts';
 import { formatSpan } from '../text/time.ts';
 import { type Failure, failureReason, failureTitle } from './failure-headlines.ts';
 import { firstCause, hasTimedOut, lastLine } from './first-cause.ts';
@@ -42,11 +42,19 @@ interface Failed {
 export function failedResources(situation: Situation): readonly Incident[] {
   const { services, report } = situation;
   const rows = Map.groupBy(report.failures, ({ resource }) => resourceIdOf(resource));
-  // A service that recovered, and later was stopped or lost its node, is not down because of its failures.
-  const isUnrelated = (service: Service): boolean =>
-    situation.facts.restarted?.has(service.name) === true &&
-    ((service.state === 'unknown' && service.rows.some(({ flags }) => flags.includes('unclean'))) ||
-      (isStopped(service) && report.transition.state === 'idle' && rows.get(service.name)?.some(isBan) !== true));
+  const { restarted, recovered } = situation.facts;
+  // A service that recovered, and later was moved or stopped or lost its node, is not down because of its failures.
+  const isUnrelated = (service: Service): boolean => {
+    const { name, state } = service;
+    if (restarted?.has(name) !== true) return false;
+    if (state === 'unknown') return service.rows.some(({ flags }) => flags.includes('unclean'));
+    if (report.transition.state === 'idle') return isStopped(service) && rows.get(name)?.some(isBan) !== true;
+    const isFailing = state === 'crash-loop' || service.rows.some(({ failed }) => failed);
+    // A ban may be why a service stays stopped while the cluster is busy with others.
+    const mayBeBanned =
+      isStopped(service) && rows.get(name)?.some(isBan) === true && !aboutToStart(report).includes(name);
+    return recovered?.has(name) === true && isOutage(service) && !isFailing && !mayBeBanned;
+  };
   const serviceOf = ({ about }: StatusFinding): Service | undefined => services.named(about.resource ?? '');
   const found = situation.claimFindings((finding) => {
     const service = serviceOf(finding);

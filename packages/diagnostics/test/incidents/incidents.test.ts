@@ -150,6 +150,12 @@ describe('failed resources', () => {
       ]);
     });
 
+    test('an outage has no length if this node was down when it began', () => {
+      const [outage] = incidents(starting, { ...since(600_000), waits: since(5000).interruptions });
+      expect(outage).toMatchObject({ level: 'down', title: 'www is unavailable' });
+      expect(outage).not.toHaveProperty('since');
+    });
+
     test('the cluster is said to be working on it only while it has an action', () => {
       const nextOf = (status: Partial<StatusReport>) => incidents(status, since(31_000))[0]?.next;
       expect(nextOf(starting)).toMatch(/^The cluster is still working on it/u);
