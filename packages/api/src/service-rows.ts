@@ -44,7 +44,7 @@ export interface ServiceRow {
   readonly addresses: readonly { readonly resource: string; readonly ip: string; readonly node?: string }[];
   /** Sorted by node. A cloned service also lists the nodes on which it is stopped because of a failure. */
   readonly instances: readonly ServiceInstance[];
-  /** Absent unless it is running with a floating address, and is probed. */
+  /** Absent unless it is running with a floating address. */
   readonly clients?: ServiceClients;
   /** Absent if the caller may read only part of the configuration. */
   readonly failover?: FailoverRequirements;
@@ -110,6 +110,8 @@ export interface FailoverRequirements {
   readonly reason: string;
   /** For a service with `fast-failover`: whether its next failover would begin before its node is fenced. */
   readonly isFast?: boolean;
+  /** Why its replicated volume cannot fail over at the moment. The other fields apply once that has ended. */
+  readonly obstacle?: string;
 }
 
 export const isRunning = ({ state, isUnmonitored }: ServiceInstance): boolean =>

@@ -29,13 +29,14 @@ import { withLocalData } from './resilience/local-data.ts';
 import type { LossFacts } from './resilience/loss-facts.ts';
 import { analyzeLosses, type Predict } from './resilience/losses.ts';
 import { releaseAssumptions } from './resilience/release-links.ts';
+import { missingEvidence } from './resilience/missing-evidence.ts';
 import { missingSoftware } from './resilience/missing-software.ts';
 import type { Arrival } from './resilience/moves.ts';
 import { withQuorumSettings } from './resilience/planned-settings.ts';
 import { readinessIn } from './resilience/readiness.ts';
 import { localFilesIn, withLocalFiles } from './resilience/local-files.ts';
 import { risksOf, suggestionFor } from './resilience/risks.ts';
-import { summarizeLosses, unknownResilience, withDifferingFiles, withFastFailovers } from './resilience/summary.ts';
+import { summarizeLosses, unknownResilience, withDoubts, withFastFailovers } from './resilience/summary.ts';
 import { publishedProblems, standbyProblems } from './standby/published-problems.ts';
 import type { StatusSources } from './status-sources.ts';
 
@@ -111,7 +112,8 @@ export class ResilienceMonitor {
     const fencing = fencingEvidence(facts, this.#parts.sources.node.fencingAssessment.proofs);
     const analysis = withCurrentOutages(await this.#analyze(report, mode), report, this.#parts.sources.wall());
     // The status omits this during a deployment, but an explicitly requested analysis includes it.
-    const compared = withDifferingFiles(analysis, mode === 'wait' ? [...problems, ...recent] : problems);
+    const differences = [...problems, ...(mode === 'wait' ? recent : [])].filter(({ kind }) => kind === 'files');
+    const compared = withDoubts(analysis, [...differences, ...missingEvidence(facts), ...promotionRisks(cib)]);
     const result = withFastFailovers(compared, report.services);
     const unchecked = pending && `fence device ${pending.device.id} is still being queried about ${pending.target}`;
     return {

@@ -7,7 +7,7 @@ import { promotionRisks } from '@systole/diagnostics/findings/postgresql';
 import { soleCopiesLost } from '@systole/diagnostics/findings/replicas';
 import { readCib } from './status-report.ts';
 import { dataLeftBehind } from './resilience/local-data.ts';
-import type { LossFacts } from './resilience/loss-facts.ts';
+import { listed, type LossFacts } from './resilience/loss-facts.ts';
 import { analyzeLosses, type Predict } from './resilience/losses.ts';
 import { type Missing, missingSoftware } from './resilience/missing-software.ts';
 import { type Arrival, arrivalsBetween, failingMoves } from './resilience/moves.ts';
@@ -104,8 +104,12 @@ async function moveWarnings(
   const { cib, report } = current;
   const checked = new Set([...standbyProblems(cib, report.nodes), ...promotionRisks(cib)].map(({ text }) => text));
   const obstacles = missingSoftware(current).filter(({ failedCheck }) => !checked.has(failedCheck?.text ?? ''));
-  const attempted = obstacles.length === 0 ? undefined : await settle(planned, planner, []);
-  return attempted === undefined ? [] : failingMoves({ current, attempted, after }, obstacles);
+  if (obstacles.length === 0) return [];
+  const attempted = await settle(planned, planner, []);
+  if (attempted !== undefined) return failingMoves({ current, attempted, after }, obstacles);
+  const nodes = listed([...new Set(obstacles.map(({ node }) => node))].toSorted());
+  const text = `a service may move to a node where it cannot start (${nodes}); the moves could not be predicted in time`;
+  return [{ text, fix: 'to see what cannot start there, run: systole resilience' }];
 }
 
 async function settle(

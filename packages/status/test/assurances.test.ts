@@ -1,9 +1,12 @@
 /** The status gives no assurance that it has not earned, and no advice that would make things worse. */
 import type { Resilience, StatusReport } from '@systole/api';
+import { serviceRemark } from '@systole/api/service-rows';
 import { type Cib, nodeFacts } from '@systole/cib';
 import { strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
+import { serviceDefinitions, serviceRows } from '@systole/services/state/service-rows';
 import { describe, expect, test } from 'vitest';
+import { report as statusWith } from '../../diagnostics/test/status-report.ts';
 import { downLinksOf } from '../src/finding-facts.ts';
 import { withCurrentOutages } from '../src/resilience/current-outages.ts';
 import type { LossFacts } from '../src/resilience/loss-facts.ts';
@@ -186,4 +189,33 @@ describe('two nodes without fence devices', () => {
     const fixes = new Set(loss?.problems.filter(({ kind }) => kind !== 'placement').map(({ fix }) => fix));
     expect([...fixes]).toEqual([expect.stringMatching(/^add a third vote/u)]);
   });
+});
+
+test.for([
+  [{}, survives],
+  [{ rollback: {} }, 'Resilience is unknown: "service set web" (started by root on n1) is being rolled back'],
+  [{ rollback: {}, hasEnded: true }, survives],
+] as const)('a procedure with the progress %j leads to "%s"', ([progress, summary]) => {
+  const procedure = {
+    kind: 'service-set',
+    command: 'service set web',
+    user: 'root',
+    holder: 'n1',
+    data: { progress: JSON.stringify(progress) },
+  };
+  const status = { ...statusWith(), procedure } as unknown as StatusReport;
+  expect(withCurrentOutages(summarizeLosses([], []), status, present.now).summary).toBe(summary);
+});
+
+test('a service whose client probes are off is not called healthy without a remark', () => {
+  const cib = cluster([
+    fence,
+    'primitive app systemd:app op monitor interval=5s',
+    'primitive ip ocf:systole:vip params ip=10.0.0.9 op monitor interval=5s',
+    'group shop ip app meta client-probes=false',
+  ]);
+  const rows = serviceRows(serviceDefinitions(cib.configuration), statusWith(factsOf(cib).report), present.now);
+  expect(rows.map((row) => [row.clients?.reason, serviceRemark(row)])).toEqual([
+    ['probes-off', 'client access not verified'],
+  ]);
 });

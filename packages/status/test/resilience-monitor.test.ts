@@ -7,6 +7,7 @@ import { inject } from '@systole/pe';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { withAttributes } from '../../crm/src/status/node-state.ts';
 import { pendingFenceChecks } from '../src/resilience/fence-checks.ts';
+import { readinessIn } from '../src/resilience/readiness.ts';
 import { ResilienceMonitor } from '../src/resilience-monitor.ts';
 import type { StatusSources } from '../src/status-sources.ts';
 import { cluster, edited, factsOf, fence, names, present, web } from './resilience-support.ts';
@@ -14,7 +15,10 @@ import { cluster, edited, factsOf, fence, names, present, web } from './resilien
 const many = Array.from({ length: 101 }, (_, index) => `primitive r${index} ocf:heartbeat:Dummy`);
 
 function withFenceChecksPassed(cib: Cib): Cib {
-  const byMember = Map.groupBy(pendingFenceChecks(factsOf(cib)), ({ member }) => member);
+  const byMember = Map.groupBy(
+    pendingFenceChecks(factsOf(cib, { readiness: readinessIn(cib) })),
+    ({ member }) => member,
+  );
   return [...byMember].reduce((before, [member, checks]) => {
     const fenceChecks = Object.fromEntries(checks.map(({ id }) => [id, 'ok']));
     return withAttributes(before, member, { [nodeFacts.readiness.name]: JSON.stringify({ fenceChecks }) });
@@ -108,6 +112,45 @@ test('the analysis of a small cluster is repeated some time after a prediction h
   clock.offsetMs += 61_000;
   await monitor.current('wait');
   expect(asked).toHaveLength(2);
+});
+
+describe('survival is not promised', () => {
+  const cib = cluster([fence, ...web]);
+  const summaryWith = async (changes: (fenceChecks: Record<string, string>) => Record<string, object>) => {
+    const all = Object.fromEntries(pendingFenceChecks(factsOf(cib)).map(({ id }) => [id, 'ok']));
+    const reported = names.reduce((before, node) => {
+      const readiness = JSON.stringify({ fenceChecks: all, ...changes(all)[node] });
+      return withAttributes(before, node, { [nodeFacts.readiness.name]: readiness });
+    }, cib);
+    return (await monitorOf(reported).monitor.current('wait')).summary;
+  };
+
+  test('if every query of a fence device was interrupted', async () => {
+    const { id = '', member = '', target } = pendingFenceChecks(factsOf(cib))[0] ?? {};
+    expect(await summaryWith((all) => ({ [member]: { fenceChecks: { ...all, [id]: 'busy' } } }))).toBe(
+      `Probably survives the loss of any one node, but fence device fence has been too busy to report the power state of ${target}`,
+    );
+  });
+
+  test('if a standby could not rehearse the start', async () => {
+    expect(await summaryWith(() => ({ n2: { untested: ['web'] } }))).toBe(
+      'Probably survives the loss of any one node, but n2 could not test whether web would start there',
+    );
+    expect(await summaryWith(() => ({ n1: { untested: ['web'] } }))).toBe('Survives the loss of any one node');
+  });
+});
+
+test('a preview warns if it has no time to predict whether a service moves to an unready node', async () => {
+  const cib = cluster([fence, ...web]);
+  const fenceChecks = Object.fromEntries(pendingFenceChecks(factsOf(cib)).map(({ id }) => [id, 'ok']));
+  const readiness = JSON.stringify({ fenceChecks, missing: [{ what: '/srv/run.sh', resource: 'web' }] });
+  const unready = withAttributes(cib, 'n2', { [nodeFacts.readiness.name]: readiness });
+  const { weakPoints } = await monitorOf(unready, { questionMs: 9900 }).monitor.preview(
+    change(unready, 'node standby n1'),
+  );
+  expect(weakPoints).toMatchObject([
+    { text: 'a service may move to a node where it cannot start (n2); the moves could not be predicted in time' },
+  ]);
 });
 
 describe('a large cluster', () => {

@@ -1,4 +1,4 @@
-/** The resilience analysis does not count on a clone instance that is starting again after a failed start. */
+/** The resilience analysis does not count on a clone instance that is starting again after a failure. */
 import type { Cib, OperationRecord } from '@systole/cib';
 import { strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { inject } from '@systole/pe';
@@ -51,5 +51,11 @@ test('a first start is expected to succeed', async () => {
 test('a start that follows a failed one is not', async () => {
   expect(await summaryOf(startingAfter('shop_start_0@n2=1', 'shop_stop_0@n2=0'))).toBe(
     'Would not survive the loss of n1: shop could not be recovered (shop failed to start on n2, and its retry has not succeeded yet)',
+  );
+});
+
+test('nor is a restart after a crash', async () => {
+  expect(await summaryOf(startingAfter('shop_monitor_10000@n2=7', 'shop_stop_0@n2=0'))).toBe(
+    'Would not survive the loss of n1: shop could not be recovered (shop failed on n2, and its restart has not succeeded yet)',
   );
 });

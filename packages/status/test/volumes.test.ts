@@ -78,6 +78,12 @@ test.for([
   ],
   ['broken: not connected to n1', undefined, 'n2: not connected to n1', 'when the volume is running on n1'],
   [
+    'broken: not connected to n1 [code=disconnected,peer-running]',
+    undefined,
+    'n2: not connected to n1',
+    'wait while the copies',
+  ],
+  [
     'broken: not connected to n1, although both nodes keep trying [code=disconnected,unreachable]',
     undefined,
     'n2: not connected to n1, although both nodes keep trying',
@@ -108,6 +114,23 @@ test('a secondary that could not mount the volume is not counted on, although it
     { advice: `fix this on n2, where the copy cannot be promoted: ${obstacle}` },
   ]);
   expect(unfitTarget(cib, ['wiki'], 'n2', present)).toMatchObject({ resource: 'wiki-volume' });
+});
+
+test('no failover is promised without a current copy on the other node', () => {
+  const obstacles = [
+    copies('in-sync', 'in-sync'),
+    copies('in-sync', resync, 'n1'),
+    copies('in-sync', undefined, 'n1'),
+  ].map((cib) => servicesOf(cib)[0]?.failover?.obstacle);
+  const none = 'no other node has a current copy of its data';
+  expect(obstacles).toEqual([undefined, none, none]);
+});
+
+test('software that is missing on a node without a copy is not the obstacle', async () => {
+  const readiness = new Map([['n3', { missing: [{ what: 'wiki.service', resource: 'wiki' }] }]]);
+  const facts = factsOf(copies('in-sync', resync, 'n1'), { readiness });
+  const [loss] = await analyzeLosses(facts, (input, node) => Promise.resolve(strandedServices(input, node, present)));
+  expect(loss?.problems.map(({ fix }) => fix)).toEqual(['wait until the data of wiki on n2 is in sync']);
 });
 
 test('a degraded volume makes its service degraded', () => {
@@ -286,7 +309,15 @@ test.for([
   const cib = withAttributeUpdate(configured, { node: 'n1', values: { [nodeFacts.leases.name]: lease } });
   const rows = serviceRows(servicesWithData(cib, statusOf(cib).resources), statusOf(cib), present.now);
   const waitsFor = isFast ? 'quorum and a lease of 1s' : 'quorum and fencing';
-  expect(rows[0]?.failover).toEqual({ recoveryClass: 'leased', waitsFor, needsFencing: true, reason, isFast });
+  const obstacle = report === resync ? 'no other node has a current copy of its data' : undefined;
+  expect(rows[0]?.failover).toEqual({
+    obstacle,
+    recoveryClass: 'leased',
+    waitsFor,
+    needsFencing: true,
+    reason,
+    isFast,
+  });
   const { summary, fastFailovers } = withFastFailovers(summarizeLosses([], []), rows);
   expect(fastFailovers).toEqual(isFast ? ['wiki'] : undefined);
   expect(summary.includes('wiki would not fail over fast')).toBe(lease === null);

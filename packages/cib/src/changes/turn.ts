@@ -155,15 +155,12 @@ export const describeProcedure = ({ command, user, holder }: Procedure): string 
 /** Whether the daemons have ended a procedure, and keep it only until its command has read its logs. */
 export const hasEnded = (procedure: Procedure): boolean => storedProgress(procedure).hasEnded === true;
 
+export const isRollingBack = (procedure: Procedure): boolean =>
+  !hasEnded(procedure) && storedProgress(procedure).rollback !== undefined;
+
 /** The rollback of a change stops the service with the same attribute as an operator does, but starts it again. */
 export const isRollingBackChange = (status: Procedures, service: string): boolean =>
-  proceduresIn(status).some(
-    (one) =>
-      one.kind === 'service-set' &&
-      serviceOf(one) === service &&
-      !hasEnded(one) &&
-      storedProgress(one).rollback !== undefined,
-  );
+  proceduresIn(status).some((one) => one.kind === 'service-set' && serviceOf(one) === service && isRollingBack(one));
 
 /** The services on which a procedure has asked the client probes for verdicts. The request is part of its progress, so it cannot outlive it. */
 export const servicesUnderTest = ({ status }: Cib): readonly string[] =>

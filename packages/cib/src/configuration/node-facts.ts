@@ -54,7 +54,9 @@ const isProbeReport = ({ request, observations = {}, known = [] }: ProbeReportSh
   isListOf(known, 'string');
 
 const readinessLists = new Set(
-  'missing releaseLinks unreadyBundles downLinks unitHazards ports portConflicts outdatedUnits data'.split(' '),
+  'missing untested releaseLinks unreadyBundles downLinks unitHazards ports portConflicts outdatedUnits data'.split(
+    ' ',
+  ),
 );
 
 const isReadiness = (value: object): boolean =>

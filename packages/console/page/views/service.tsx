@@ -180,12 +180,18 @@ const ClientAccess = ({ clients: { state, detail } }: { readonly clients: Servic
   </StatusLine>
 );
 
-const Failover = ({ failover: { waitsFor, reason } }: { readonly failover: FailoverRequirements }): JSX.Element => (
+const Failover = ({
+  failover: { waitsFor, reason, obstacle },
+}: {
+  readonly failover: FailoverRequirements;
+}): JSX.Element => (
   <Card title="Failover">
     <p>
-      <strong>Waits for {waitsFor ?? 'neither quorum nor fencing'}</strong>
+      <strong>
+        {obstacle === undefined ? `Waits for ${waitsFor ?? 'neither quorum nor fencing'}` : 'Unavailable'}
+      </strong>
     </p>
-    <p class="muted">Reason: {reason}</p>
+    <p class="muted">Reason: {obstacle ?? reason}</p>
   </Card>
 );
 

@@ -5,6 +5,7 @@
 import { nodeFacts, factUpdate, stated, type FactRequest } from '@systole/cib';
 import type { ClusterNode } from '@systole/node';
 import type { ResilienceMonitor } from '@systole/status/resilience-monitor';
+import { isAlreadyDegraded } from '@systole/status/resilience/summary';
 import type { PeriodicCheck } from './runtime/periodic-check.ts';
 
 /** A weak point is reported when two checks in a row find it, so a rolling restart sends no alert. */
@@ -38,10 +39,10 @@ export class ResilienceReporter {
     // A rolling reboot lowers resilience on purpose, and sends an alert of its own if it fails.
     const { procedure } = node.cib.status;
     if (procedure?.kind === 'reboot' && procedure.failure === undefined) return;
-    const { state, summary, fix, losses, standbyProblems = [] } = await resilience.current('background');
+    const result = await resilience.current('background');
+    const { state, summary, fix, standbyProblems = [] } = result;
     // A service that is already down has an alert of its own.
-    const isOutage = state === 'degraded' && losses.every(({ kind, isSurvived }) => kind !== 'node' || isSurvived);
-    if (state === 'unknown' || isOutage) return;
+    if (state === 'unknown' || isAlreadyDegraded(result)) return;
     const weakPoints = [
       ...(state === 'resilient' ? [] : [{ text: summary, fix }]),
       ...standbyProblems.filter((problem) => state === 'resilient' || problem.fix !== fix).slice(0, problemsMax),

@@ -20,6 +20,7 @@ import { clientStates, dataStorages, instanceStates, serviceStates } from '@syst
 import { isMeantToRun, isUnavailable, servicesOf } from '@systole/pe/services';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { ConfiguredPrimitive } from '@systole/status/configured-resources';
+import { isAlreadyDegraded } from '@systole/status/resilience/summary';
 
 interface Sources {
   /** This daemon's own metrics. */
@@ -76,10 +77,11 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
   const exportReplicas = replicaMetrics(gauge);
   return async () => {
     const report = sources.isLeading() ? await sources.status() : undefined;
-    const { losses = [], standbyProblems = [] } = report === undefined ? {} : await sources.resilience();
+    const resilience = report && (await sources.resilience());
     for (const one of [findings, online, running, wanted, unavailable, failures, survives, standby]) one.reset();
-    for (const { resource, node } of standbyProblems) standby.set({ resource, node }, 1);
-    for (const { kind, name, isSurvived } of losses) survives.set({ kind, name }, Number(isSurvived));
+    for (const { resource, node } of resilience?.standbyProblems ?? []) standby.set({ resource, node }, 1);
+    for (const { kind, name, isSurvived } of resilience ? confirmedLosses(resilience) : [])
+      survives.set({ kind, name }, Number(isSurvived));
     exportServices(report?.services ?? []);
     exportJobs(report?.jobs ?? []);
     exportReplicas(report?.resources ?? []);
@@ -113,6 +115,14 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
     registry.setDefaultLabels({ cluster: sources.cluster() });
     return await registry.metrics();
   };
+}
+
+/** A loss counts as survived only if the summary that `status` shows does not contradict that. */
+function confirmedLosses(resilience: Resilience): Resilience['losses'] {
+  const { state, losses } = resilience;
+  if (state === 'unknown') return losses.filter(({ isSurvived }) => !isSurvived);
+  if (!isAlreadyDegraded(resilience)) return losses;
+  return losses.map((loss) => (loss.kind === 'node' ? { ...loss, isSurvived: false } : loss));
 }
 
 type CreateGauge = (name: string, help: string, labelNames: readonly string[]) => Gauge;

@@ -56,15 +56,17 @@ const report = {
   troubles: [{ code: 'node.offline', level: 'error', text: 'n2 is offline', about: { node: 'n2' }, cures: [] }],
 } as Partial<StatusReport> as StatusReport;
 
-function cluster(isLeading = true) {
+function cluster(
+  isLeading = true,
+  resilience = summarizeLosses([{ kind: 'node', name: 'n1', isSurvived: false, problems: [] }], []),
+) {
   const listeners: ((event: EventRow) => void)[] = [];
   const state = { isLeading };
   const metrics = createClusterMetrics({
     own: new Registry(),
     cluster: () => 'shop',
     status: () => Promise.resolve(report),
-    resilience: () =>
-      Promise.resolve(summarizeLosses([{ kind: 'node', name: 'n1', isSurvived: false, problems: [] }], [])),
+    resilience: () => Promise.resolve(resilience),
     configured: () => [
       { name: 'www', isWanted: true },
       { name: 'standby', isWanted: true },
@@ -160,4 +162,14 @@ test('the DC counts fencing operations, starting from zero', async () => {
 
 test('reports which losses the cluster would survive', async () => {
   expect(await cluster().metrics()).toContain('systole_survives_loss{kind="node",name="n1",cluster="shop"} 0');
+});
+
+test.for([
+  ['resilient', 1],
+  ['degraded', 0],
+  ['unknown', undefined],
+] as const)('a predicted survival in a cluster that is %s has the value %s', async ([state, expected]) => {
+  const predicted = summarizeLosses([{ kind: 'node', name: 'n1', isSurvived: true, problems: [] }], []);
+  const { value } = cluster(true, { ...predicted, state });
+  expect(await value('survives_loss{kind="node",name="n1",cluster="shop"}')).toBe(expected);
 });

@@ -1,6 +1,6 @@
 /** Findings from the transient node attributes that `ocf:systole:pgsql` publishes about its servers. */
 import { postgresqlPairs } from '@systole/admission/lint/postgresql';
-import type { StatusFinding, WeakPoint } from '@systole/api';
+import type { StatusFinding, StatusReport, WeakPoint } from '@systole/api';
 import { allPrimitives, type Cib, configuredNames, unconditionalValues } from '@systole/cib';
 import { listed, printable, sh } from '@systole/kernel';
 import { keptDataFindings } from './kept-data.ts';
@@ -199,6 +199,12 @@ function lostFiles(server: Server): readonly StatusFinding[] {
     }),
   ];
 }
+
+/** The servers that pass their monitor, although queries on some of their data fail. */
+export const damagedDatabases = ({ troubles = [] }: Pick<StatusReport, 'troubles'>) =>
+  troubles.flatMap(({ code, about: { resource, node } }) =>
+    code === 'postgresql.lostFiles' && resource !== undefined ? [{ resource, node }] : [],
+  );
 
 function abortedShutdown(server: Server): readonly StatusFinding[] {
   const { resource, node } = server;

@@ -42,8 +42,10 @@ export function volumeCopyAdvice({ node, replication }: VolumeCopy): string {
   }
   if (hasVolumeCode(replication, 'cannot-attach', 'local-error', 'peer-error'))
     return `fix the reported error on ${hasVolumeCode(replication, 'peer-error') ? peer : node}; the volume then recovers by itself`;
-  return hasVolumeCode(replication, 'unreachable', 'peer-running')
-    ? `check that the network and the firewalls allow ${hasVolumeCode(replication, 'encrypted') ? 'IP protocol 50 (ESP) and ' : ''}the replication port between ${node} and ${peer}; the copies then reconnect by themselves`
+  if (hasVolumeCode(replication, 'unreachable'))
+    return `check that the network and the firewalls allow ${hasVolumeCode(replication, 'encrypted') ? 'IP protocol 50 (ESP) and ' : ''}the replication port between ${node} and ${peer}; the copies then reconnect by themselves`;
+  return hasVolumeCode(replication, 'peer-running')
+    ? `wait while the copies on ${node} and ${peer} try to reconnect; if they cannot, the status reports that shortly`
     : `the copies reconnect by themselves when the volume is running on ${peer}; if it does not start there, run: ${sh`systole explain ${service}`}`;
 }
 

@@ -50,6 +50,8 @@ export const realSources: RehearsalSources = {
 
 export interface Rehearsed {
   readonly obstacles: readonly (StartObstacle & { readonly resource: string })[];
+  /** The resources that have no result, because their rehearsal could not run. */
+  readonly untested: readonly string[];
   /** The working directories, programs and scripts whose paths contain a symbolic link. */
   readonly releaseLinks: readonly { readonly path: string; readonly target: string }[];
   /** The files whose change requires a call of `changed`. */
@@ -61,6 +63,7 @@ interface Entry extends Rehearsal {
   readonly key: string;
   readonly paths: readonly string[];
   validUntil: number;
+  hasResult: boolean;
 }
 
 function launchesOf({ agent, parameters }: ConfiguredService, units: Units): readonly Launch[] {
@@ -105,6 +108,7 @@ export class Rehearsals {
     const obstacles: Rehearsed['obstacles'][number][] = [];
     const releaseLinks: Rehearsed['releaseLinks'][number][] = [];
     const used = new Set<string>();
+    const untested = new Set<string>();
     // Many services share an interpreter or a directory.
     const located = new Map<string, Location | undefined>();
     const isOnVolume = (path: string): boolean => volumes.some((one) => isWithin(path, one));
@@ -128,6 +132,7 @@ export class Rehearsals {
         const paths = files.filter(isLocal).flatMap((path) => [path, located.get(path)?.target ?? []].flat());
         const key = JSON.stringify([launch, paths, calls.get(service.id)]);
         const { found, ...rehearsal } = await this.#rehearsal(id, service.id, launch, { key, paths }, now);
+        if (!rehearsal.hasResult) untested.add(service.id);
         const removed = [...scripts, ...(whole.mayCreateDirectory === true ? [whole.directory ?? ''] : [])]
           .filter((path) => isLocal(path) && located.get(path) === undefined)
           .map((path): StartObstacle => ({ code: scripts.includes(path) ? 'noProgram' : 'noDirectory', path }));
@@ -141,7 +146,8 @@ export class Rehearsals {
           if (!('path' in one) || one === file) obstacles.push({ ...one, resource: service.id });
       }
     this.#entries = new Map(this.#entries.entries().filter(([id]) => used.has(id)));
-    return { obstacles, releaseLinks, paths: [...this.#entries.values()].flatMap(({ paths }) => paths) };
+    const paths = [...this.#entries.values()].flatMap((entry) => entry.paths);
+    return { obstacles, untested: [...untested], releaseLinks, paths };
   }
 
   async #locate(path: string): Promise<Location | undefined> {
@@ -157,7 +163,7 @@ export class Rehearsals {
     launch: Launch,
     { key, paths }: Pick<Entry, 'key' | 'paths'>,
     now: number,
-  ): Promise<Rehearsal> {
+  ): Promise<Entry> {
     const known = this.#entries.get(id);
     if (known?.key === key && now < known.validUntil) return known;
     const { program = '/', user } = launch;
@@ -169,11 +175,12 @@ export class Rehearsals {
       paths: [...paths, ...searched, ...(user === undefined ? [] : accountFiles)],
       validUntil: now + repeatMs,
       obstacles: known?.key === key ? known.obstacles : [],
+      hasResult: known?.key === key && known.hasResult,
       ...(found !== undefined && { found }),
     };
     this.#entries.set(id, entry);
     try {
-      Object.assign(entry, await this.#sources.rehearse(launch, timeoutMs));
+      Object.assign(entry, await this.#sources.rehearse(launch, timeoutMs), { hasResult: true });
       Object.assign(entry, { paths: [...entry.paths, ...(entry.found === undefined ? [] : [entry.found])] });
       if (entry.obstacles.length > 0) entry.validUntil = Math.min(entry.validUntil, now + retryMs);
     } catch (error) {

@@ -248,6 +248,19 @@ describe('the periodic check', () => {
       1, 1, 1, 0, 1,
     ]);
   });
+
+  test('reports a resource as untested until a rehearsal has a result', async () => {
+    const results = [new Error('timed out'), { obstacles: [] }, new Error('timed out')];
+    const rehearsals = new Rehearsals(() => undefined, {
+      locate: realSources.locate,
+      rehearse: () => {
+        const result = results.shift() ?? expect.unreachable();
+        return result instanceof Error ? Promise.reject(result) : Promise.resolve(result);
+      },
+    });
+    const at = async (now: number) => (await rehearsals.check([command({ user: 'app' })], new Map(), [], now)).untested;
+    expect([await at(0), await at(1000), await at(60_000), await at(400_000)]).toEqual([['app'], ['app'], [], []]);
+  });
 });
 
 const isTemporaryOnRoot = statSync(tmpdir()).dev === statSync('/').dev;

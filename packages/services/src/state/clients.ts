@@ -26,6 +26,12 @@ export function clientsOf(rows: readonly ReachabilityRow[]): ServiceClients | un
   return { state, detail, verifiedPorts, ...(unverifiedPorts !== undefined && { unverifiedPorts }) };
 }
 
+export const unprobedClients: ServiceClients = {
+  state: 'unverified',
+  reason: 'probes-off',
+  detail: 'client-probes is set to false',
+};
+
 /** The probes stop during maintenance, which must not look as if an outage had ended. */
 export function clientsInMaintenance(
   rows: readonly ResourceRow[],

@@ -19,10 +19,12 @@ import {
   type Lease,
   metaAttribute,
   resourceIdOf,
+  serviceFlags,
   type ServiceParts,
   servicesOfConfiguration,
   unconditionalValues,
 } from '@systole/cib';
+import { damagedDatabases } from '@systole/diagnostics/findings/postgresql';
 import { isOutOfSync } from '@systole/diagnostics/findings/replicas';
 import { isSteady } from '@systole/diagnostics/findings/running';
 import { defined, listed } from '@systole/kernel';
@@ -34,7 +36,7 @@ import {
   servicesOf,
   type ServiceState,
 } from '@systole/pe/services';
-import { clientsInMaintenance, clientsOf, withReachability } from './clients.ts';
+import { clientsInMaintenance, clientsOf, unprobedClients, withReachability } from './clients.ts';
 import { describeFailover, observedFailover } from './failover.ts';
 import { activeInstances, byNode, doubtAbout, notMonitored, type Servers, stoppedInstance } from './instances.ts';
 
@@ -42,6 +44,7 @@ import { activeInstances, byNode, doubtAbout, notMonitored, type Servers, stoppe
 export interface ServiceDefinition extends ServiceParts {
   readonly failover?: FailoverRequirements;
   readonly instancesMax?: number;
+  readonly areProbesOff?: boolean;
   /** Also depends on what the nodes have found. */
   readonly data?: ServiceData;
   /** What the node that runs it has published for a fast failover. */
@@ -62,6 +65,7 @@ type Report = Pick<
   | 'jobs'
   | 'procedure'
   | 'concurrent'
+  | 'troubles'
 >;
 type Primitive = Service<ResourceRow>;
 type Verdict = Pick<ServiceRow, 'state' | 'reason' | 'isUnmonitored'>;
@@ -79,6 +83,7 @@ export function serviceDefinitions(configuration: Configuration): readonly Servi
   const found = servicesOfConfiguration(configuration).map((parts) => ({
     ...parts,
     failover: describeFailover(configuration, parts.tops),
+    areProbesOff: serviceFlags(configuration, parts, 'client-probes').includes(false),
     ...defined({ instancesMax: limits.get(parts.name) }),
   }));
   definitions.set(configuration, found);
@@ -96,6 +101,7 @@ export function serviceRows(
   const failures = Map.groupBy(report.failures, ({ resource }) => resourceIdOf(resource));
   const degraded = Map.groupBy(report.degraded ?? [], ({ resource }) => resourceIdOf(resource));
   const reachability = Map.groupBy(report.reachability ?? [], ({ service }) => service);
+  const damaged = damagedDatabases(report);
   const available = report.nodes
     .filter(({ state, standby }) => state === 'online' && standby !== true)
     .map(({ name }) => name);
@@ -126,12 +132,16 @@ export function serviceRows(
     const impaired = report.impairedStandbys?.find(({ resource }) => resource === service.name);
     const stopped = vacant.flatMap((node) => stoppedInstance(servers, node) ?? []);
     const missingCopies = lostRedundancy(service, volume);
-    const failover =
-      service.failover &&
-      observedFailover(service.failover, service.lease, missingCopies.length === 0 || hasCurrentSurvivor(volume));
+    const failover = service.failover && {
+      ...observedFailover(service.failover, service.lease, missingCopies.length === 0 || hasCurrentSurvivor(volume)),
+      ...defined({ obstacle: failoverObstacle(volume) }),
+    };
     const holders = programs.length > 0 ? service.addresses.flatMap(({ id }) => primitives.get(id)?.servers ?? []) : [];
     const rows = own.flatMap((one) => one.rows);
-    const clients = clientsOf(verdicts) ?? clientsInMaintenance(rows, holders);
+    const clients =
+      clientsOf(verdicts) ??
+      clientsInMaintenance(rows, holders) ??
+      (service.areProbesOff === true && holders.length > 0 ? unprobedClients : undefined);
     const row = {
       name: service.name,
       isCloned: service.isCloned,
@@ -156,6 +166,9 @@ export function serviceRows(
         lostClients(verdicts) ??
         impairment(row, about(own), missingOn(row.instances, impaired, report), [
           ...missingCopies,
+          ...damaged.flatMap(({ resource, node }) =>
+            service.ids.includes(resource) ? `data files are missing on ${node}` : [],
+          ),
           ...(report.jobs ?? []).flatMap((job) => (job.service === service.name ? (job.problem?.text ?? []) : [])),
           ...(expectsReplica && programs.some(isLonePrimary) ? ['no redundancy (no replica is running)'] : []),
           ...about(volume ? [volume] : []).degraded.map(({ reason }) => reason),
@@ -235,6 +248,14 @@ function hasCurrentSurvivor(volume: Primitive | undefined): boolean {
   const survivor = rows.find(({ role, flags }) => role === 'Unpromoted' && !flags.includes('unclean'));
   const isPeerLost = rows.some(({ flags }) => flags.includes('unclean'));
   return isPeerLost && survivor !== undefined && survivor.replication?.volume?.soleCopy !== 'peer';
+}
+
+/** Without a current copy on another node, a failover does not happen, however long it waits. */
+function failoverObstacle(volume: Primitive | undefined): string | undefined {
+  const rows = volume?.rows ?? [];
+  const isMounted = rows.some(({ role, flags }) => role === 'Promoted' && !flags.includes('unclean'));
+  const hasSpare = rows.some((row) => row.role === 'Unpromoted' && !row.flags.includes('unclean') && !isOutOfSync(row));
+  return isMounted && !hasSpare ? 'no other node has a current copy of its data' : undefined;
 }
 
 const isLonePrimary = ({ rows }: Primitive): boolean =>

@@ -1,10 +1,12 @@
 /** The predictions cover only services that are running, so the summary gives no assurance while one is down. */
 import type { Resilience, StatusReport } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
-import { describeProcedure, hasEnded, isServiceProcedure, proceduresIn } from '@systole/cib';
+import { describeProcedure, hasEnded, isRollingBack, isServiceProcedure, proceduresIn } from '@systole/cib';
+import { damagedDatabases } from '@systole/diagnostics/findings/postgresql';
 import { sh, unavailableCause } from '@systole/kernel';
 import { isDown, keepsFailingCheck, type ServiceState, servicesOf } from '@systole/pe/services';
 import { listed } from './loss-facts.ts';
+import { unknownResilience } from './summary.ts';
 
 const descriptions: Partial<Record<ServiceState, string>> = {
   'no-primary': 'not promoted',
@@ -27,6 +29,7 @@ function outages(report: StatusReport, now: number): ReadonlyMap<string, string>
   for (const { resource, reason, healthCheck } of degraded)
     if (healthCheck === 'unhealthy') found.set(resource, 'unhealthy');
     else if (unavailableCause(reason) !== undefined) found.set(resource, 'failing requests');
+  for (const { resource } of damagedDatabases(report)) found.set(resource, 'failing queries');
   for (const { service, state, hasAddress } of report.reachability ?? [])
     if (state === 'unreachable' && hasAddress === true) found.set(service, 'unreachable for clients');
   return found;
@@ -61,7 +64,11 @@ function stuckProcedure(report: StatusReport): Outage | undefined {
 export function withCurrentOutages(resilience: Resilience, report: StatusReport, now: number): Resilience {
   if (resilience.state !== 'resilient') return resilience;
   const outage = serviceOutage(report, now) ?? stuckProcedure(report);
-  if (outage === undefined) return resilience;
+  if (outage === undefined) {
+    // The cluster is idle between its steps, with a configuration that is neither the old nor the new one.
+    const rollback = proceduresIn(report).find(isRollingBack);
+    return rollback ? unknownResilience(`${describeProcedure(rollback)} is being rolled back`) : resilience;
+  }
   const { risk, otherWeakPoints = [], ...rest } = resilience;
   const risks = [...(risk === undefined ? [] : [risk]), ...otherWeakPoints];
   return {

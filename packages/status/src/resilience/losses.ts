@@ -10,6 +10,7 @@ import { drainProblems, placementProblems, predictionInput } from './placement.t
 import { deviceLoss, linkLoss, quorumProblems } from './quorum.ts';
 import { storageProblems } from './state-disks.ts';
 import { strictVolumeProblems } from './strict-volumes.ts';
+import { successorProblems } from './unfit-successors.ts';
 
 /** Asks the policy engine; it may answer from another process. */
 export type Predict = (cib: Cib, lostNode: string) => Promise<StrandedServices>;
@@ -47,6 +48,7 @@ export class NodeLosses {
       if (coverage.isEnabled && !needsOnlyANode && !coverage.canFence(name)) problems.push(coverage.problemOf(name));
       problems.push(...placementProblems(facts, name, stranded, this.#missing));
       problems.push(...storageProblems(facts, name, others), ...strictVolumeProblems(facts, name));
+      problems.push(...successorProblems(facts, name));
     }
     return {
       kind: 'node',

@@ -1,4 +1,5 @@
 /** Determines which resources could not start on which nodes, from the probes and the nodes' own checks. */
+import { postgresqlPairs } from '@systole/admission/lint/postgresql';
 import type { WeakPoint } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
 import { type Cib, commandFor, configuredNames, describeUnreachable, reachabilityIn, resourceIdOf } from '@systole/cib';
@@ -19,7 +20,7 @@ export interface Missing {
   readonly isProbed?: true;
   /**
    * A standby check fails, a unit is masked, a user is missing or has no access, a port is in use, a bundle could not start, clients cannot connect, or
-   * a failed start is being repeated.
+   * an instance is starting again after a failure.
    */
   readonly failedCheck?: WeakPoint;
   /** The bundle that the resource is a part of. */
@@ -89,7 +90,16 @@ export function missingSoftware({ cib, report, readiness }: LossFacts): readonly
     const key = `${one.node} ${one.resource}`;
     merged.set(key, { ...merged.get(key), ...one });
   }
-  return [...merged.values()];
+  const hosts = merged.size === 0 ? undefined : dataHostsIn(cib);
+  return [...merged.values()].filter(({ resource, node }) => hosts?.get(resource)?.includes(node) ?? true);
+}
+
+/** For the parts of services with replicated data: the nodes that have a copy. Installing anything on another node would not help. */
+function dataHostsIn({ configuration }: Cib): ReadonlyMap<string, readonly string[]> {
+  const volumes = serviceDefinitions(configuration).flatMap(({ ids, volume }) =>
+    volume === undefined ? [] : ids.map((id) => [id, volume.copies.map(({ node }) => node)] as const),
+  );
+  return new Map([...volumes, ...postgresqlPairs(configuration).map(({ id, nodes }) => [id, nodes] as const)]);
 }
 
 /** As a last resort, such an instance would get the floating address, but that would serve nobody. */
@@ -106,14 +116,16 @@ const unreachableStandbys = (cib: Cib): readonly Missing[] =>
     return addresses.map(({ id }) => ({ resource: id, node, failedCheck, ...(isCloned && { clone: service }) }));
   });
 
-/** A start can wait for its health check until it times out. After a failed one, a clone's other instances cannot rely on it. */
+/** A start can wait for its health check until it times out. After a failure, a clone's other instances cannot rely on it. */
 const repeatedStarts = ({ resources, failures }: LossFacts['report']): readonly Missing[] =>
   failures.flatMap(({ resource: instance, node, operation }) => {
     const resource = resourceIdOf(instance);
     const rows = resources.filter(({ rsc }) => rsc === resource);
     const isStarting = rows.some(({ role, nodes }) => role === 'Starting' && nodes.includes(node));
-    if (operation !== 'start' || !isStarting || rows.length < 2) return [];
-    const text = `${namesIn({ resources }).of(resource)} failed to start on ${node}, and its retry has not succeeded yet`;
+    if (!isStarting || rows.length < 2) return [];
+    const outcome =
+      operation === 'start' ? `failed to start on ${node}, and its retry` : `failed on ${node}, and its restart`;
+    const text = `${namesIn({ resources }).of(resource)} ${outcome} has not succeeded yet`;
     const fix = `fix the failure on ${node}; for details, run: ${commandFor(namesIn({ resources }), 'logs', resource)}`;
     return [{ resource, node, failedCheck: { text, fix } }];
   });

@@ -11,6 +11,8 @@ import type { UnreadyBundle } from './unready-bundles.ts';
 /** Empty lists are omitted, and a node with nothing to report has no attribute. */
 export interface Readiness extends Partial<PortFacts> {
   readonly missing?: readonly MissingSoftware[];
+  /** The resources whose start could not be rehearsed, as when the lookup of a user times out. */
+  readonly untested?: readonly string[];
   readonly unreadyBundles?: readonly UnreadyBundle[];
   /** The results of this node's checks of fence devices, by check id (`fence-checks.ts`). */
   readonly fenceChecks?: Readonly<Record<string, FenceCheckResult>>;
@@ -33,9 +35,10 @@ export interface Readiness extends Partial<PortFacts> {
  * - `unlisted`: it does not know the node.
  * - `failed`: it could not report the node's power state.
  * - `off`: it reported an online node as powered off.
- * - `skipped`: it has no power state to report, or was always busy.
+ * - `skipped`: it has no power state to report.
+ * - `busy`: other operations have interrupted every query so far.
  */
-export type FenceCheckResult = 'ok' | 'unlisted' | 'failed' | 'off' | 'skipped';
+export type FenceCheckResult = 'ok' | 'unlisted' | 'failed' | 'off' | 'skipped' | 'busy';
 
 export interface MissingSoftware {
   /** An agent's name, a unit, a path or a user. */

@@ -19,6 +19,7 @@ import { describeHazards, isInformational } from '@systole/diagnostics/findings/
 import { standbyProblems } from '../standby/published-problems.ts';
 import { FencingCoverage } from './fencing-coverage.ts';
 import { listed, type LossFacts, membersIn } from './loss-facts.ts';
+import { missingEvidence } from './missing-evidence.ts';
 import { deviceWeakPoints, enableFencing, linkWeakPoints, splitBrainWeakPoints } from './quorum.ts';
 
 /** The most serious first. */
@@ -31,6 +32,7 @@ export const risksOf = (facts: LossFacts): readonly WeakPoint[] => [
     text,
     fix,
   })),
+  ...missingEvidence(facts),
   ...unfenceableOfflineNodes(facts),
   ...unitRisks(facts),
   ...deviceWeakPoints(facts),

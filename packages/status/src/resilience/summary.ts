@@ -1,5 +1,5 @@
 /** Condenses the predicted losses into the lines that `status` shows. */
-import type { Loss, LossProblem, Resilience, ServiceRow, StandbyProblem, WeakPoint } from '@systole/api';
+import type { Loss, LossProblem, Resilience, ServiceRow, WeakPoint } from '@systole/api';
 import { counted, sh } from '@systole/kernel';
 
 const format = 'systole-resilience/1';
@@ -10,6 +10,10 @@ export const unknownResilience = (reason: string): Resilience => ({
   summary: `Resilience is unknown: ${reason}`,
   losses: [],
 });
+
+/** Whether the state is `degraded` because of a current outage, which the predictions for the nodes do not cover. */
+export const isAlreadyDegraded = ({ state, losses }: Resilience): boolean =>
+  state === 'degraded' && losses.every(({ kind, isSurvived }) => kind !== 'node' || isSurvived);
 
 /** How many services a problem affects. Lost quorum and blocked fencing affect all of them. */
 const reachOf = ({ kind, resources }: LossProblem): number =>
@@ -46,11 +50,10 @@ export function summarizeLosses(losses: readonly Loss[], risks: readonly WeakPoi
     : { format, state: 'degraded', summary: weakest.text.replace(/^w/, 'W'), ...rest };
 }
 
-/** Nothing shows whether a service could start with files that differ, so its survival is not promised. */
-export function withDifferingFiles(result: Resilience, problems: readonly StandbyProblem[]): Resilience {
-  const difference = problems.find(({ kind }) => kind === 'files');
-  if (result.state !== 'resilient' || difference === undefined) return result;
-  const { text, fix } = result.risk ?? difference;
+/** Survival is not promised while nothing shows whether a failover would work, as with files that differ between the nodes. */
+export function withDoubts(result: Resilience, [doubt]: readonly WeakPoint[]): Resilience {
+  if (result.state !== 'resilient' || doubt === undefined) return result;
+  const { text, fix } = result.risk ?? doubt;
   return { ...result, summary: `Probably survives the loss of any one node, but ${text}`, risk: { text, fix }, fix };
 }
 

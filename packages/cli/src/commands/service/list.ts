@@ -54,6 +54,7 @@ export function describeService({ service, isCloned, addresses, activeNode, node
 /** `service show` has the reason. */
 function failoverWord({ failover }: ServiceRow): string {
   if (failover === undefined) return '-';
+  if (failover.obstacle !== undefined) return 'unavailable';
   if (failover.isFast === true) return 'fast';
   return failover.waitsFor === undefined ? 'immediate' : failover.needsFencing === true ? 'fencing' : 'quorum';
 }

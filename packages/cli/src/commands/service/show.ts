@@ -108,7 +108,11 @@ export async function show(context: Context, name: string): Promise<void> {
     ...outcomeRows(lastOutcome),
     ...(failover === undefined
       ? []
-      : [['failover waits for', `${failover.waitsFor ?? 'nothing'} (${failover.reason})`]]),
+      : [
+          failover.obstacle === undefined
+            ? ['failover waits for', `${failover.waitsFor ?? 'nothing'} (${failover.reason})`]
+            : ['failover', `unavailable (${failover.obstacle})`],
+        ]),
     ...jobs.flatMap(jobLines),
   ];
   context.answer(facts, table(rows.map(([option = '', value = '']) => [`${option}:`, value])));

@@ -77,20 +77,22 @@ export class FenceHostWatch {
   }
 
   async #run(entry: Entry): Promise<void> {
-    const { now, isOnline, resultChanged } = this.#parts;
+    const { now, isIdle, isOnline, resultChanged } = this.#parts;
     const { check, result: before } = entry;
     entry.wasOnline = isOnline(check.target);
-    const first = await this.#query(check);
+    // A query that follows the monitor that has interrupted it has the whole interval until the next one.
+    const first = (await this.#query(check)) ?? (isIdle() ? await this.#query(check) : undefined);
     // Like fencing itself, the check tolerates a single failure.
     const answer = first === 'failed' && before !== 'failed' ? ((await this.#query(check)) ?? first) : first;
     const result = answer === 'off' && !(entry.wasOnline && isOnline(check.target)) ? 'ok' : answer;
     const isGood = result === 'ok' || result === 'skipped';
     entry.attempts = isGood ? 0 : entry.attempts + 1;
     if (result === undefined && entry.attempts < interruptionsMax) return;
-    const retryMs = Math.min(retryMaxMs, retryMinMs * 2 ** (entry.attempts - 1));
+    const failures = entry.attempts - (result === undefined ? interruptionsMax : 1);
+    const retryMs = Math.min(retryMaxMs, retryMinMs * 2 ** failures);
     const validMs = check.hasFailed ? retryMaxMs : recheckMs;
     entry.dueAt = now() + (isGood ? validMs : retryMs);
-    entry.result = result ?? before ?? 'skipped';
+    entry.result = result ?? before ?? 'busy';
     if (entry.result !== before) resultChanged();
   }
 

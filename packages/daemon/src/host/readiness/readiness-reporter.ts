@@ -190,11 +190,11 @@ export class ReadinessReporter {
     const { node } = this.#parts.sources;
     const { configuration } = node.cib;
     const { units, own, hazards } = await this.#parts.units.inspect();
-    const { obstacles, releaseLinks, paths } = await this.#rehearsals.check(this.#services, units, history, at);
+    const { obstacles, paths, ...rehearsed } = await this.#rehearsals.check(this.#services, units, history, at);
     const agents = await this.#agents.check(this.#services, history);
     await this.#files.set([...paths, ...this.#agents.paths, ...packageDatabases]);
     return {
-      releaseLinks,
+      ...rehearsed,
       missing: [...agents, ...obstacles.map(missingFor)],
       unreadyBundles: await this.#bundles.check(configuration, history, at),
       unitHazards: hazards,

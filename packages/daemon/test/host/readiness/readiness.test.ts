@@ -133,9 +133,11 @@ describe('the checks of fence devices', () => {
     expect(await watched(undefined, true).after({ status })).toBe('ok');
   });
 
-  test('do not stay pending if the device is always busy', async () => {
-    const { after } = watched();
+  test('neither stay pending nor pass if the device is always busy, and are repeated soon', async () => {
+    const { asked, after } = watched();
     const busy = { status: { isOk: false, isInterrupted: true } };
-    expect([await after(busy), await after(busy), await after(busy)]).toEqual([undefined, undefined, 'skipped']);
+    expect([await after(busy), await after(busy), await after(busy)]).toEqual([undefined, undefined, 'busy']);
+    expect(asked).toHaveLength(6);
+    expect(await after({ now: 5000, status: { isOk: false } })).toBe('failed');
   });
 });
