@@ -99,7 +99,8 @@ function dataHostsIn({ configuration }: Cib): ReadonlyMap<string, readonly strin
   const volumes = serviceDefinitions(configuration).flatMap(({ ids, volume }) =>
     volume === undefined ? [] : ids.map((id) => [id, volume.copies.map(({ node }) => node)] as const),
   );
-  return new Map([...volumes, ...postgresqlPairs(configuration).map(({ id, nodes }) => [id, nodes] as const)]);
+  const pairs = postgresqlPairs(configuration).filter(({ nodes }) => nodes.length > 0);
+  return new Map([...volumes, ...pairs.map(({ id, nodes }) => [id, nodes] as const)]);
 }
 
 /** As a last resort, such an instance would get the floating address, but that would serve nobody. */
