@@ -89,6 +89,7 @@ const controllerMessages: readonly ControllerMessage[] = [
     executor: 'n1',
     at: 1_700_000_000,
   },
+  { type: 'unmanaged', resources: ['web'], nodes: ['n1'] },
   { type: 'settled', asOf: { view: 1, sequence: 3 }, transitionId: 'tr_1' },
 ] as const;
 

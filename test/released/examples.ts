@@ -230,6 +230,7 @@ const controller = {
     ],
   },
   maintained: { type: 'maintained', nodes: { r1: true } },
+  unmanaged: { type: 'unmanaged', resources: ['web'], nodes: ['n1'] },
   leaseExpired: { type: 'leaseExpired', node: 'n1', service: 'wiki', view: 7 },
   waiting: {
     type: 'waiting',

@@ -159,9 +159,9 @@ export { checkXPath, selectNodes } from './xml/xpath.ts';
 export { clusterStopAttribute, requestsClusterStop } from './configuration/cluster-stop.ts';
 export * from './configuration/jobs.ts';
 export * from './outcomes.ts';
-export type { JobRecord, JobRun, Procedure, ProcedureOutcome } from './model/status.ts';
+export type { JobRecord, JobRun, Procedure, ProcedureOutcome, Unmanaged } from './model/status.ts';
 export * from './changes/turn.ts';
-export { handsOffSettings, leftRunning, mayLeaveServices, mayStillRun } from './configuration/may-still-run.ts';
+export { leftRunning, mayLeaveServices, mayStillRun } from './configuration/may-still-run.ts';
 export { copiedMachineAttribute } from './configuration/copied-machine.ts';
 export { unmetChecks } from './configuration/check-results.ts';
 export {

@@ -58,8 +58,6 @@ import {
 } from './replication/apply-message.ts';
 import type { MessageQueue } from './replication/message-queue.ts';
 import { recordSuperseded } from './replication/superseded.ts';
-import { probesAfterMaintenance } from './contract/feature-set.ts';
-import { afterMaintenance } from './status/ended-maintenance.ts';
 import { alertEvents } from './status/alert-events.ts';
 import { clusterStopTime } from './status/cluster-stop.ts';
 import { isConflictFree } from './status/conflicting-starts.ts';
@@ -69,7 +67,7 @@ import { attributeKey, isOutlived, nodeState, transientAttributes } from './stat
 import { withoutObsoleteRefusals } from './status/refused-stops.ts';
 import type { Arrival } from './status/open-migrations.ts';
 import { withNewRemoteNodes } from './status/remote-nodes.ts';
-import { noteOf, secondCopies } from './status/second-copies.ts';
+import { noteOf, notesOn, secondCopies } from './status/second-copies.ts';
 
 interface Dependencies {
   readonly options: CrmOptions;
@@ -200,7 +198,6 @@ export class MessageApplier {
     const after = applied.ok ? applied.value.cib : before;
     this.#replace(after);
     if (message.type === 'attributes') {
-      if ('maintenance' in message.values) this.#endMaintenance(before);
       this.#deps.requests.dampening.delivered(message, messageId);
       if (after !== before) this.#idle.attributesChanged(position, this.#planningKeys(message, before));
     } else if (after !== before) this.#idle.changed(position);
@@ -254,7 +251,6 @@ export class MessageApplier {
       this.#replace(withNewRemoteNodes(withMembers, before));
     }
     if (accepted.ok) this.#replace(withoutObsoleteRefusals(before, this.#cib));
-    if (this.#cib.configuration !== before.configuration) this.#endMaintenance(before);
     if (
       accepted.ok &&
       !(isRenewal && isTicketRenewal(before, accepted.value, Math.floor(this.#deps.options.wallClock() / 1000)))
@@ -305,6 +301,9 @@ export class MessageApplier {
         this.#deps.loop.statusChanged(text);
         break;
       }
+      case 'unmanaged':
+        this.#deps.loop.unmanagedRecorded();
+        break;
       case 'perform':
         this.#deps.executor.perform(message);
         break;
@@ -436,7 +435,9 @@ export class MessageApplier {
     this.#context.emit(operationEnded(from, message, this.#names));
     const withheld = hasSucceeded ? undefined : fencingWithheld(this.#cib, from, message);
     if (withheld !== undefined) this.#context.emit(withheld);
-    if (record.operation === 'monitor' && record.intervalMs === 0) this.#noteSecondCopies(from, message.resource);
+    const isNoted = (): boolean => notesOn(this.#cib, this.#deps.loop.dcName ?? from, message.resource).length > 0;
+    if (record.operation === 'monitor' && (record.intervalMs === 0 || !isNoted()))
+      this.#noteSecondCopies(from, message.resource);
     const isAwaited = this.#deps.dc.isAwaited(operationId);
     this.#deps.dc.actionEnded(operationId, hasSucceeded, record.exitCode);
     if (!isAwaited && hasChanged)
@@ -461,13 +462,6 @@ export class MessageApplier {
   #forget({ forgotten, arrivals }: Applied): void {
     for (const { node, ...history } of forgotten) this.#deps.executor.run(node, { type: 'forget', ...history });
     for (const arrival of arrivals) this.#arrivalUnknown(arrival);
-  }
-
-  #endMaintenance(before: Cib): void {
-    if (this.#deps.agreement.commonFeatureSet < probesAfterMaintenance) return;
-    const { cib, forgotten } = afterMaintenance(before, this.#cib);
-    this.#replace(cib);
-    this.#forget({ cib, forgotten, arrivals: [] });
   }
 
   #arrivalUnknown({ resource, node }: Arrival): void {

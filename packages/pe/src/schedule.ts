@@ -1,5 +1,5 @@
 /** Runs the stages of the policy engine: observe the cluster, choose the desired state, and plan the way there. */
-import { INFINITY, type PolicyInput } from '@systole/cib';
+import { INFINITY, type PolicyInput, type Unmanaged } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import type { Options } from './configuration/options.ts';
 import type { Constraints } from './constraints/relations.ts';
@@ -59,6 +59,7 @@ export function schedule(cib: PolicyInput, options: ScheduleOptions): Decision {
       ...(needsFollowUp && { needsFollowUp }),
       ...(watches.length > 0 && { watches: watches.map(({ until: _until, ...watch }) => watch) }),
       ...(unfinished.length > 0 && { unfinished: unfinished.map(({ id }) => id) }),
+      ...defined({ unmanaged: unmanagedIn(state) }),
     },
     clusterState: state,
     constraints,
@@ -68,6 +69,14 @@ export function schedule(cib: PolicyInput, options: ScheduleOptions): Decision {
     unfinished,
     recheck,
   };
+}
+
+/** A resource that a failure has blocked is not included, because no operator has taken it over. */
+function unmanagedIn(state: ClusterState): Unmanaged | undefined {
+  const instances = state.primitives.filter((one) => one.isMaintenance || !one.definition.settings.isManaged);
+  const resources = [...new Set(instances.map(({ configId }) => configId))].toSorted();
+  const nodes = state.nodes.flatMap(({ name, isMaintenance }) => (isMaintenance ? name : [])).toSorted();
+  return resources.length === 0 && nodes.length === 0 ? undefined : { resources, nodes };
 }
 
 /** A hot standby instance may begin to serve. An instance whose promotion has failed may be promoted again once it is recovered. */

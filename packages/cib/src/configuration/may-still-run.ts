@@ -50,26 +50,20 @@ export function mayStillRun(
 }
 
 /**
- * The places where the configuration puts something in maintenance or leaves it unmanaged: `cluster`, `defaults`, `node:NAME` and
- * `resource:ID`. Rules are assumed to apply.
+ * Whether a daemon that shuts down may leave resources running, because something is in maintenance or unmanaged. Rules
+ * are assumed to apply.
  */
-export function handsOffSettings({ options, nodes, resourceDefaults, resources }: Configuration): ReadonlySet<string> {
+export function mayLeaveServices({ options, nodes, resourceDefaults, resources }: Configuration): boolean {
   const hasValue = (sets: readonly AttributeSet[], name: string, wanted: boolean): boolean =>
     sets.some(({ pairs }) =>
       pairs.some(({ name: one, value }) => one === name && (parseBoolean(value ?? '') === true) === wanted),
     );
-  const isHandsOff = ({ meta }: { readonly meta: readonly AttributeSet[] }): boolean =>
+  const isHandsOff = (meta: readonly AttributeSet[]): boolean =>
     hasValue(meta, 'maintenance', true) || hasValue(meta, 'is-managed', false);
-  return new Set([
-    ...(hasValue(options, 'maintenance-mode', true) ? ['cluster'] : []),
-    ...(isHandsOff({ meta: resourceDefaults }) ? ['defaults'] : []),
-    ...nodes.filter(({ attributes }) => hasValue(attributes, 'maintenance', true)).map(({ name }) => `node:${name}`),
-    ...resources
-      .flatMap(resourcesWithin)
-      .filter(isHandsOff)
-      .map(({ id }) => `resource:${id}`),
-  ]);
+  return (
+    hasValue(options, 'maintenance-mode', true) ||
+    nodes.some(({ attributes }) => hasValue(attributes, 'maintenance', true)) ||
+    isHandsOff(resourceDefaults) ||
+    resources.flatMap(resourcesWithin).some(({ meta }) => isHandsOff(meta))
+  );
 }
-
-/** Whether a daemon that shuts down may leave resources running. */
-export const mayLeaveServices = (configuration: Configuration): boolean => handsOffSettings(configuration).size > 0;

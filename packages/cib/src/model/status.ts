@@ -13,6 +13,16 @@ export interface Status {
   readonly outcomes?: readonly ProcedureOutcome[];
   /** The records of the scheduled jobs, by primitive. They are stored on disk, and not exported as XML. */
   readonly jobs?: Readonly<Record<string, JobRecord>>;
+  /** What was unmanaged in the DC's last plan. Absent if nothing was. It is stored on disk, and not exported as XML. */
+  readonly unmanaged?: Unmanaged;
+}
+
+/** What the cluster leaves to the operator, by any setting or rule. Both lists are sorted. */
+export interface Unmanaged {
+  /** The IDs of the primitives that are unmanaged or in maintenance, or that run on a node in maintenance. */
+  readonly resources: readonly string[];
+  /** The names of the nodes in maintenance. */
+  readonly nodes: readonly string[];
 }
 
 /** Times are seconds since the Unix epoch. */

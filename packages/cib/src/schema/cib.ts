@@ -150,5 +150,6 @@ export const cib = object({
     concurrent: optional(Type.Record(word, procedure, { minProperties: 1, additionalProperties: false })),
     outcomes: optional(list(outcome)),
     jobs: optional(Type.Record(Type.String(), jobRecord)),
+    unmanaged: optional(object({ resources: list(Type.String()), nodes: list(Type.String()) })),
   }),
 });

@@ -21,6 +21,7 @@
  * | `alerted` | the member that notified a recipient | events that no other member needs to deliver |
  * | `relayed` | the holder of a remote node | one of the messages above, on that node's behalf |
  * | `maintained` | the DC | the remote nodes that are in maintenance |
+ * | `unmanaged` | the DC | the resources and nodes that are unmanaged or in maintenance |
  * | `leaseExpired` | the DC | a lost node has had enough time to kill a service |
  * | `waiting` | the DC | what its actions are waiting for, for `status` |
  * | `outages` | the DC | resources that should be running but are not, for alerts |
@@ -36,8 +37,7 @@ import type {
   Origin,
   ReplicaState,
   ResourceHistory,
-  Author,
-} from '@systole/cib';
+  Author, Unmanaged } from '@systole/cib';
 import { defined, type Epoch, fail, ok, type Result } from '@systole/kernel';
 import type { TransitionAction } from '@systole/pe';
 import { Ajv } from 'ajv';
@@ -256,6 +256,10 @@ interface Maintained {
   readonly nodes: Readonly<Record<string, boolean>>;
 }
 
+interface UnmanagedMessage extends Unmanaged {
+  readonly type: 'unmanaged';
+}
+
 export interface LeaseExpired {
   readonly type: 'leaseExpired';
   readonly node: string;
@@ -333,6 +337,7 @@ export type ControllerMessage =
   | Alerted
   | Relayed
   | Maintained
+  | UnmanagedMessage
   | LeaseExpired
   | Waiting
   | Outages
@@ -468,6 +473,7 @@ const shapes: Readonly<Record<ControllerMessage['type'], ReturnType<typeof Type.
     missed: Type.Optional(Type.Array(Type.Object({ number: whole, message: Type.Object({ type: text }) }))),
   }),
   maintained: Type.Object({ nodes: Type.Record(text, Type.Boolean()) }),
+  unmanaged: Type.Object({ resources: Type.Array(text), nodes: Type.Array(text) }),
   leaseExpired: Type.Object({ node: text, service: text, view: Type.Integer() }),
   waiting: Type.Object({
     actions: Type.Array(

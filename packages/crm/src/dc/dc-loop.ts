@@ -2,6 +2,7 @@
  * Drives the state machine in `controller.machine.ts`: feeds it events, and executes its actions through
  * `dc-transitions.ts`, `planning-readiness.ts` and the CIB agreement.
  */
+import type { Unmanaged } from '@systole/cib';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { elapsed, type Instant, later, start, stateName, step, unreachable } from '@systole/kernel';
 import { membershipCause } from './transition-history.ts';
@@ -13,10 +14,12 @@ import type { DcTransitions } from './dc-transitions.ts';
 import { TransitionDelay } from './transition-delay.ts';
 import { listedMax, noWaitingActions, waitingActions } from './waiting-actions.ts';
 import { exclusivityBarrier, type PlanningReadiness } from './planning-readiness.ts';
+import { probesAfterMaintenance } from '../contract/feature-set.ts';
 import { report } from '../contract/reports.ts';
 import type { FencingGrace } from '../member/fencing-grace.ts';
 import type { LocalQuorum } from '../member/local-quorum.ts';
 import type { View } from '../replication/view.ts';
+import { isRecorded, nothingUnmanaged } from '../status/ended-maintenance.ts';
 import type { Position, RemainingWork, Waiting, WaitingAction, WaitingActions } from '../contract/messages.ts';
 
 /** Retry delay after a policy engine failure, if nothing changes sooner. Its thread may have been restarted by then. */
@@ -59,7 +62,7 @@ export class DcLoop {
   #waiting: PlanningWait | undefined;
   /** A barrier is in force, and the DC plans only for the stateless resources. */
   #isLimited = false;
-  /** The actions of the last plan, while `transition-delay` postpones them. */
+  /** The actions of the last plan, while `transition-delay` postpones them. A discarded plan that will be made again has none. */
   #delayed: { readonly actions: readonly TransitionAction[]; readonly until: Instant } | undefined;
   /** The DC's last report, which every member keeps. */
   #waitingActions = noWaitingActions;
@@ -263,6 +266,9 @@ export class DcLoop {
     this.#replanAt = later(context.now, replanPauseFactor * elapsed(this.#requestedAt ?? context.now, context.now));
     if (!this.#machine.matches({ dc: 'scheduling' })) return;
     const verdict = dc.changes.runEnded();
+    const { unmanaged = nothingUnmanaged } = outcome.transition;
+    if (context.supports(probesAfterMaintenance) && !isRecorded(context.cib(), unmanaged))
+      return this.#recordUnmanaged(unmanaged, verdict);
     if (!verdict.isCurrent) return this.#useStalePlan(plan, verdict);
     if (!this.#isLimited) dc.pending.endNeedlessWaits(outcome.transition);
     const until = this.#delay.delayOf(plan);
@@ -271,6 +277,19 @@ export class DcLoop {
     const next = isExecuted ? 'executing' : dc.isWaiting || until !== undefined ? 'waiting' : 'idle';
     this.take({ type: 'scheduled', next });
     if (dc.needsFollowUp && this.state === 'dc.executing') this.take({ type: 'outdated' });
+  }
+
+  /** Discards the plan, which may rely on outdated probes. The delivery of the message triggers the next one. */
+  #recordUnmanaged(unmanaged: Unmanaged, { isCurrent }: Verdict): void {
+    const { context } = this.#parts;
+    context.post({ type: 'unmanaged', ...unmanaged });
+    if (!isCurrent) return this.take({ type: 'staleDiscarded' });
+    this.#delayed = { actions: [], until: later(context.now, planRetryMs) };
+    this.take({ type: 'scheduled', next: 'waiting' });
+  }
+
+  unmanagedRecorded(): void {
+    this.#replan('maintenance began or ended');
   }
 
   /** Uses as much of the plan as the verdict allows, and asks the policy engine about the changes that it missed. */

@@ -8,6 +8,7 @@ import { fail, ok, type Result } from '@systole/kernel';
 import { featureSet, survivesRefusedStops } from '../contract/feature-set.ts';
 import type { Attributes, Cleaned, ControllerMessage, Perform, Position, Relayed } from '../contract/messages.ts';
 import { clusterStopTime, withAllShuttingDown } from '../status/cluster-stop.ts';
+import { withUnmanaged } from '../status/ended-maintenance.ts';
 import { withFencingFailure, withJoinedFailures } from '../status/fencing-failures.ts';
 import { withLeaseExpired } from '../status/leases.ts';
 import { mayRun } from '../status/may-run.ts';
@@ -140,6 +141,10 @@ function effectOf(
       return relayed(cib, from, message, position, commonFeatureSet);
     case 'maintained':
       return status(cib, withMaintenance(cib, message.nodes));
+    case 'unmanaged': {
+      const { cib: after, forgotten } = withUnmanaged(cib, message);
+      return ok({ cib: counted(cib, after), forgotten, arrivals: [] });
+    }
     case 'leaseExpired':
       return status(cib, message.view === position.view ? withLeaseExpired(cib, message) : cib);
     case 'cancelled':

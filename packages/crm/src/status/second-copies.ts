@@ -30,19 +30,29 @@ export interface SecondCopy {
 }
 
 /**
- * The resources that are certainly running both on `node` and on another member. Checks only `resource` if it is given.
+ * The resources that are certainly running both on `node` and on another member. Checks only `resource` if it is given,
+ * which a monitor or probe has just found on `node`.
  */
 export function secondCopies(cib: Cib, node: string, resource?: string): readonly SecondCopy[] {
   const here = nodeState(cib, node)?.history ?? [];
   const others = cib.status.nodes.filter((state) => state.inCluster === 'true' && (state.name ?? state.id) !== node);
+  const isCertain = (other: ResourceHistory): boolean =>
+    runs(other) && (resource === undefined || !awaitsMonitor(cib, other));
   return here.flatMap((history): readonly SecondCopy[] => {
     const { id } = history;
-    if ((resource !== undefined && id !== resource) || !runs(history) || !isSingle(cib, id)) return [];
-    const elsewhere = others.filter((state) => state.history.some((other) => other.id === id && runs(other)));
-    if (elsewhere.length === 0) return [];
+    if ((resource !== undefined && id !== resource) || !runs(history)) return [];
+    const elsewhere = others.filter((state) => state.history.some((other) => other.id === id && isCertain(other)));
+    if (elsewhere.length === 0 || !isSingle(cib, id)) return [];
     const nodes = [node, ...elsewhere.map(({ name, id: uuid }) => name ?? uuid)].toSorted();
     return [{ resource: id, nodes, ...defined({ externalStarts: externalStarts(cib, id, nodes) }) }];
   });
+}
+
+/** Maintenance cancels a copy's monitor. Until that has run again, an operator may have stopped the copy. */
+function awaitsMonitor({ configuration }: Cib, { id, operations }: ResourceHistory): boolean {
+  if (newestOf(operations)?.operation === 'monitor') return false;
+  const primitive = allPrimitives(configuration.resources).find((one) => one.id === resourceIdOf(id));
+  return primitive?.operations.list.some(({ name, enabled }) => name === 'monitor' && enabled !== false) === true;
 }
 
 function externalStarts(cib: Cib, id: string, nodes: readonly string[]): readonly string[] | undefined {

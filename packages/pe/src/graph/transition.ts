@@ -2,7 +2,7 @@
  * The policy engine's output: a graph of actions that takes the cluster from its current state to the desired one. The
  * transition engine executes it and the shell displays it. Field names follow the `systole-simulate/1` format.
  */
-import { md5 } from '@systole/cib';
+import { md5, type Unmanaged } from '@systole/cib';
 
 export interface Transition {
   readonly settings: TransitionSettings;
@@ -19,6 +19,8 @@ export interface Transition {
   readonly watches?: readonly Watch[];
   /** The resources for which the recovery search reached its work limit. `recheckBy` asks for another run. */
   readonly unfinished?: readonly string[];
+  /** Absent if everything is managed. The DC has a resource probed again when it leaves this list. */
+  readonly unmanaged?: Unmanaged;
 }
 
 /** The instance of a hot standby on `next` is updated when a test of the one on `node` has ended. For the last instance, both are the same. */
