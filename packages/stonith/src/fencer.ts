@@ -105,6 +105,9 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
         this.#context.emit({ type: 'deviceTrusted', requestId: input.requestId, wasDistrusted });
         break;
       }
+      case 'machineReplaced':
+        this.#provider.trust.machineReplaced(input.target);
+        break;
       case 'restoreAgents':
         this.#orphanedAgents.restore(input.processes);
         break;

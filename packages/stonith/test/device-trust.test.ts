@@ -173,3 +173,41 @@ test('a stored device for one machine that lists two nodes is used for neither',
   expect(fencers.fence('alpha', 'beta').outcome).toBe('noDevice');
   expect(fencers.actions).toEqual([]);
 });
+
+describe('after a machine is replaced', () => {
+  const unusable = (fencers: VirtualFencers): readonly string[] =>
+    fencers.fencer('beta').assessment().unusable.map(({ device: id, target }) => `${id} ${target}`);
+
+  function replaced(...devices: readonly FenceDevice[]): VirtualFencers {
+    const fencers = cluster(...devices);
+    fencers.give('alpha', { type: 'machineReplaced', target: 'gamma' });
+    fencers.run();
+    return fencers;
+  }
+
+  test('its power device does not confirm the fencing of the new one', () => {
+    expect(fenceUnreachable(replaced(first))).toMatchObject({
+      outcome: 'noDevice',
+      reason: expect.stringContaining('first was configured for the machine that gamma has replaced') as string,
+    });
+  });
+
+  test('the device is used again with another address', () => {
+    const fencers = replaced(first);
+    fencers.devices({ ...first, parameters: { ...first.parameters, ip: '10.0.0.3' } });
+    expect(fenceUnreachable(fencers)).toMatchObject({ outcome: 'ok' });
+  });
+
+  test('the device is used again if an operator trusts it', () => {
+    const fencers = replaced(first);
+    fencers.give('beta', { type: 'trustDevice', requestId: 't', device: 'first', target: 'gamma' });
+    fencers.run();
+    expect(fenceUnreachable(fencers)).toMatchObject({ outcome: 'ok' });
+  });
+
+  test('other nodes, and devices that find a node by its storage, are not affected', () => {
+    const shared = device('pdu', 'fence_a', { pcmk_host_map: 'beta:1;gamma:2' });
+    const storage = device('keys', 'fence_fabric', { pcmk_host_list: 'gamma' });
+    expect(unusable(replaced(shared, storage))).toEqual(['pdu gamma']);
+  });
+});

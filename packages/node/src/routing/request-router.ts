@@ -76,6 +76,10 @@ export class RequestRouter {
       }
       case 'changeNetwork': {
         const { change, isDryRun = false } = request;
+        const { kind, node } = this.#parts.crm.cib.status.procedure ?? {};
+        // This comes first, so that no machine can join under the name while the old devices are trusted.
+        if (change.type === 'addNode' && !isDryRun && isQuorate && kind === 'replace' && node === change.name)
+          enqueue({ for: 'stonith', input: { type: 'machineReplaced', target: node } });
         this.#changeSettings({ type: 'request', requestId, change, isQuorate, isDryRun });
         break;
       }

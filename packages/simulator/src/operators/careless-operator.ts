@@ -116,7 +116,8 @@ export class CarelessOperator {
       case 'fence':
         return yield* this.#takeDown(terminal, kind, node, options);
       case 'cancel': {
-        const { procedure } = seen.cib.status;
+        if (terminal.replacedDevices.length > 0) return { text: 'stonith trust', steps: terminal.trustReplacedDevices() };
+    const { procedure } = seen.cib.status;
         return (
           procedure !== undefined &&
           (yield* terminal.command('cluster cancel', (run) => cancel(run, procedure), options))
@@ -150,6 +151,7 @@ export class CarelessOperator {
       case 'replace': {
         const request = { kind, node, mayDrain: kind === 'replace' };
         if (!(yield* this.#roster.changeMember(terminal, request, { ...options, progress }))) return false;
+        yield* terminal.trustReplacedDevices();
         // The manual says to power the old machine off. This operator would notice if it had rejoined meanwhile.
         if (terminal.seen === undefined || isOnline(terminal.seen, name)) return true;
         see({ type: 'roster', machine: node, step: 'adding' });

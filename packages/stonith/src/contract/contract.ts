@@ -194,6 +194,12 @@ export interface TrustDevice {
   readonly target: string;
 }
 
+/** Another machine is about to take the node's name. Distrusts the devices of the old one, on every node. */
+export interface MachineReplaced {
+  readonly type: 'machineReplaced';
+  readonly target: string;
+}
+
 /** The fencing history and records that this node saved before it stopped. */
 export interface RestoreHistory {
   readonly type: 'restoreHistory';
@@ -229,6 +235,7 @@ export type StonithInput =
   | FindDevices
   | CleanHistory
   | TrustDevice
+  | MachineReplaced
   | RestoreHistory
   | RestoreAgents
   | PeerMessage

@@ -108,7 +108,10 @@ function fenceDeviceSteps({ node, configuration }: MemberChange, isReplacement: 
       ? []
       : [`Set up a fence device for ${node}, and check it: ${check}`];
   return isReplacement
-    ? [`Make sure that ${own.join(', ')} controls the new machine and not the old one, and check it: ${check}`]
+    ? own.map(
+        (id) =>
+          `Make sure that ${id} controls the new machine: change its address or plug, or run systole stonith trust ${id} ${node} if they stay the same. Then check it: ${check}`,
+      )
     : [`Make sure that ${own.join(', ')} can fence ${node}: ${check}`];
 }
 
