@@ -178,6 +178,23 @@ describe('earlier incarnations', () => {
     expect(theatreCounters(theatre)['staleIncarnation']).toBe(1);
   });
 
+  test('a replay from another address does not bring back an incarnation, however many restarts ago it ended', () => {
+    const theatre = new PuppetTheatre([1, 2, 3]);
+    theatre.run(300);
+    const puppet = theatre.puppet(2);
+    const recorded = theatre.datagram(2, [theatre.heartbeatOf(2)]);
+    theatre.arrive(2, recorded);
+    // Node 3 sends no further heartbeat, so its last one still lists the first incarnation as heard.
+    for (let restart = 1; restart <= 6; restart++) {
+      Object.assign(puppet, { incarnation: puppet.incarnation + 1, session: [2, 10 + restart], counter: 0, beats: 0 });
+      theatre.send(2, theatre.heartbeatOf(2));
+    }
+    const peers = (): unknown => theatre.engine.status(theatre.now as never).peers;
+    const before = peers();
+    theatre.arrive(3, recorded);
+    expect(peers()).toEqual(before);
+  });
+
   test("old datagrams, replayed from the node's own address, do not make its current incarnation restart", () => {
     const recorded: Uint8Array[] = [];
     const cluster = settledCluster({ nodes: 3 });

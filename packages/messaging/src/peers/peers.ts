@@ -12,7 +12,7 @@ import type { NodeId } from '@systole/kernel';
 import { type EngineContext, never, unreadBeatsMax } from '../context/engine-context.ts';
 import type { KnownHost } from '../context/contract.ts';
 import type { HeartbeatFrame } from '../wire/frames.ts';
-import { sessionsPerPeer } from '../wire/limits.ts';
+import { replacedPerPeer, sessionsPerPeer } from '../wire/limits.ts';
 import type { ReplayWindow } from '../wire/replay-window.ts';
 import type { SessionCipher } from '../wire/seal.ts';
 import type { Address } from '../view/view.ts';
@@ -143,6 +143,8 @@ export class Peer {
    */
   readonly derivations = { home: { count: 0, since: never }, elsewhere: { count: 0, since: never } };
   readonly #retired: (readonly [high: number, low: number])[] = [];
+  /** The latest incarnations that a higher one has replaced. */
+  readonly #replaced: number[] = [];
 
   constructor(node: NodeId) {
     this.node = node;
@@ -159,13 +161,22 @@ export class Peer {
     return this.#retired.some((session) => session[0] === high && session[1] === low);
   }
 
+  /** Whether this node has seen the incarnation end. It never returns, whatever other nodes still report. */
+  wasReplaced(incarnation: number): boolean {
+    return this.#replaced.includes(incarnation);
+  }
+
   /**
    * Switches to another incarnation and discards all state except addresses. The old sessions are retired only if their
    * incarnation is lower. A higher incarnation that is displaced may still turn out to be the legitimate one, so its
    * datagrams continue to be examined.
    */
   restart(incarnation: number): void {
-    if (incarnation > this.incarnation) for (const { high, low } of this.sessions) this.retire([high, low]);
+    if (incarnation > this.incarnation) {
+      for (const { high, low } of this.sessions) this.retire([high, low]);
+      this.#replaced.push(this.incarnation);
+      if (this.#replaced.length > replacedPerPeer) this.#replaced.shift();
+    }
     this.incarnation = incarnation;
     this.sessions = [];
     this.sessionNumber = 0;

@@ -96,10 +96,12 @@ export class NameHolders {
   /**
    * Whether a lower incarnation at a different address is the legitimate holder. It is if another member currently
    * hears it, which means that this node met the newcomer first. A lower incarnation at the same address is just a
-   * delayed datagram from the previous run.
+   * delayed datagram from the previous run, and one that this node has seen replaced is a replay.
    */
   isEarlierHolder(peer: Peer, incarnation: number, link: number, from: Address): boolean {
-    return this.isElsewhere(peer, link, from) && this.isHeardByOthers(peer, incarnation);
+    return (
+      !peer.wasReplaced(incarnation) && this.isElsewhere(peer, link, from) && this.isHeardByOthers(peer, incarnation)
+    );
   }
 
   /**

@@ -49,6 +49,8 @@ export const outboxFrames = 4096;
  * Sessions retained per peer: enough for the current one, the previous one during its overlap, and one not yet proven.
  */
 export const sessionsPerPeer = 4;
+/** Replaced incarnations retained per peer: far more restarts than fit into the time for which another node still reports one as heard. */
+export const replacedPerPeer = 64;
 /**
  * Key derivations per second for unknown sessions of one claimed sender. This bounds the CPU time that forged datagrams
  * can consume.
