@@ -271,7 +271,8 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
   #checkOwn(): void {
     for (const name of this.#has) {
       const own = this.#spaces.get(name)?.holder(this.#self);
-      if (own?.boot === this.#boot && own.fate === undefined) continue;
+      // `left`: the previous daemon has announced an unmount. The kernel still waits for it, so the host repeats the request.
+      if (own?.boot === this.#boot && own.fate !== 'down') continue;
       const reason = `the other nodes consider this node dead and have removed it from lockspace ${name}: it must not write any more`;
       this.#effects.push({ type: 'resetSelf', reason });
     }

@@ -242,7 +242,8 @@ export class Cluster {
     this.split(...this.#parts.map(({ members }) => members));
     for (const [space, { members }] of spaces)
       if (members === undefined) this.#give(name, { type: 'wanted', space, want: 'join' });
-    kernel.unmounting.clear();
+    // The host reads the kernel's open requests again, which may be slower than the first view.
+    for (const space of kernel.unmounting) this.#give(name, { type: 'wanted', space, want: 'leave' });
   }
 
   // ---- delivery ----

@@ -97,6 +97,19 @@ describe('a lockspace', () => {
     expect(cluster.running('fs')).toEqual({ n3: ['n3'] });
   });
 
+  test('is left without a reset if the daemon restarts during an unmount that only another partition has seen', () => {
+    const cluster = new Cluster(['n1', 'n2', 'n3']);
+    for (const name of cluster.names) cluster.mount(name, 'fs');
+    cluster.settle();
+    cluster.unmount('n1', 'fs');
+    cluster.splitAfter([0, 1], ['n1', 'n2'], ['n3']);
+    cluster.split(cluster.names);
+    cluster.restart('n1');
+    cluster.settle();
+    expect(cluster.resets).toEqual([]);
+    expect(cluster.running('fs')).toEqual({ n2: ['n2', 'n3'], n3: ['n2', 'n3'] });
+  });
+
   test('is recovered by a restarted daemon', () => {
     const cluster = new Cluster(['n1', 'n2']);
     for (const node of ['n1', 'n2']) cluster.mount(node, 'fs');
