@@ -49,6 +49,8 @@ export interface StartProcess {
   readonly killAfterMs: number;
   /** On timeout, kill only the program itself and leave its children for an operator to inspect. */
   readonly sparesChildren?: boolean;
+  /** When the program exits, kill what is left of its process group. */
+  readonly killsChildren?: boolean;
   /** The first and last this many bytes of each output stream are kept. The rest is read and discarded. */
   readonly outputLimitBytes: number;
   /** A positive number that tags the process and its descendants, so that they can be identified later. */

@@ -76,7 +76,7 @@ export const runProgram = async (
   argv: readonly string[],
   timeoutMs: number,
   environment: Readonly<Record<string, string>> = {},
-): Promise<Exit> => exitOf(await runLocally(argv, { timeoutMs, environment }), timeoutMs);
+): Promise<Exit> => exitOf(await runLocally(argv, { timeoutMs, environment, killsChildren: true }), timeoutMs);
 
 /** Runs a child process. With a timeout, it has its own process group, so that its children are killed too. */
 export async function runLocally(argv: readonly string[], options: RunOptions): Promise<ProgramResult> {
@@ -94,7 +94,7 @@ export async function runLocally(argv: readonly string[], options: RunOptions): 
 
 function run(
   [program = '', ...rest]: readonly string[],
-  { timeoutMs, environment, stdin }: RunOptions,
+  { timeoutMs, environment, stdin, killsChildren = false }: RunOptions,
   started: (pid: number) => void,
 ): Promise<ProgramResult> {
   return new Promise((resolve) => {
@@ -127,6 +127,7 @@ function run(
     child.once('exit', (code, signal) => {
       clearTimeout(timer);
       running.delete(target);
+      if (killsChildren && detached) kill(target);
       const end =
         signal === null ? ({ type: 'exited', code: code ?? 0 } as const) : ({ type: 'signalled', signal } as const);
       const finish = (): void => resolve({ outcome: isLate ? { type: 'timedOut' } : end, ...output });

@@ -10,6 +10,8 @@ export interface RunOptions {
   readonly stdin?: string;
   /** After this time, the program's process group is killed. Without it, only the operation's timeout applies. */
   readonly timeoutMs?: number;
+  /** With a timeout: the process group is also killed when the program exits. */
+  readonly killsChildren?: boolean;
 }
 
 export type ProgramResult = Pick<ProcessEnded, 'outcome' | 'stdout' | 'stderr' | 'stuckPids'>;

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { statOf } from '../../linux/src/processes/process-stat.ts';
 import { parseHealthCheck } from '../checks/attribute.ts';
 import { perform } from '../checks/perform.ts';
 import { killGraceMs, runProgram } from '../checks/program.ts';
@@ -64,4 +65,10 @@ test('a killed command that is only slow to exit is not blamed on storage', asyn
   // Both timers expire before the exit is noticed, as on an overloaded machine.
   vi.advanceTimersByTime(1000 + killGraceMs);
   expect(await exit).toEqual({ code: undefined, why: 'no answer in 1000 ms', hasTimedOut: true });
+});
+
+test('a process that a check command leaves in the background is killed', async () => {
+  const { code, lastLine } = await runProgram(['sh', '-c', 'sleep 30 & echo $!'], 20_000);
+  expect(code).toBe(0);
+  await expect.poll(() => statOf(Number(lastLine))?.state ?? 'Z', { timeout: 10_000 }).toBe('Z');
 });

@@ -17,6 +17,7 @@ interface Reports {
 export class Supervised {
   readonly pid: number;
   readonly #sparesChildren: boolean;
+  readonly #killsChildren: boolean;
   readonly #reports: Reports;
   readonly #deadline: RunningTimeout;
   readonly #killTimer: Alarm;
@@ -26,9 +27,11 @@ export class Supervised {
   /** The agent's processes as listed just before SIGTERM. */
   #processes: readonly KilledProcess[] = [];
 
-  constructor(pid: number, { timeoutMs, killAfterMs, sparesChildren = false }: StartProcess, reports: Reports) {
+  constructor(pid: number, request: StartProcess, reports: Reports) {
+    const { timeoutMs, killAfterMs, sparesChildren = false, killsChildren = false } = request;
     this.pid = pid;
     this.#sparesChildren = sparesChildren;
+    this.#killsChildren = killsChildren;
     this.#reports = reports;
     this.#killTimer = new Alarm(() => this.#kill(sparesChildren));
     this.#deadline = new RunningTimeout(() => {
@@ -57,6 +60,7 @@ export class Supervised {
     else if (this.#state === 'running') {
       this.#state = 'over';
       this.#deadline.clear();
+      if (this.#killsChildren) sendSignal(-this.pid, 'SIGKILL');
       this.#reports.over(end);
     }
   }

@@ -189,6 +189,12 @@ describe.each(ways)('the process runner, starting programs %s', (_, launch) => {
     await expect.poll(() => exists(Number(ended.stdout))).toBe(false);
   });
 
+  test('kills what a check leaves in the background', async () => {
+    const ended = await run(shell('sleep 30 & echo $!', { killsChildren: true }));
+    expect(ended.outcome).toEqual({ type: 'exited', code: 0 });
+    await expect.poll(() => exists(Number(ended.stdout))).toBe(false);
+  });
+
   test('completes when the agent exits, even if its service holds the pipes, and leaves the service running', async () => {
     const ended = await run(shell('sleep 30 & echo $!'));
     expect(ended.outcome).toEqual({ type: 'exited', code: 0 });

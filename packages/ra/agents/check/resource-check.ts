@@ -130,7 +130,7 @@ class ResourceCheck {
     const { target } = this.#job;
     const argv = residentCommand.test(target) ? target.split(' ') : ['/bin/sh', '-c', 'eval "$_0"'];
     const beganMs = performance.now();
-    const result = await this.#call.run(argv, { timeoutMs, environment });
+    const result = await this.#call.run(argv, { timeoutMs, environment, killsChildren: true });
     // That says nothing about the service, unless earlier runs of the command are stuck.
     if (result.outcome.type === 'notStarted' && result.outcome.code !== 'EBUSY')
       throw new Error(result.outcome.message);

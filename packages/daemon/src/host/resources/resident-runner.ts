@@ -196,7 +196,14 @@ export class ResidentRunner {
 
   #run(
     call: Call,
-    { program, argv, environment, stdin = '', timeoutMs }: Extract<ResidentReply, { type: 'run' }>,
+    {
+      program,
+      argv,
+      environment,
+      stdin = '',
+      timeoutMs,
+      killsChildren = false,
+    }: Extract<ResidentReply, { type: 'run' }>,
   ): void {
     if (call.ending !== undefined) return;
     const { effect } = call;
@@ -212,6 +219,7 @@ export class ResidentRunner {
       environment: { ...effect.environment, ...environment },
       timeoutMs: timeoutMs ?? unlimitedMs,
       sparesChildren: false,
+      killsChildren,
     };
     // The program may itself be a resident agent, such as the monitor that a health check consults.
     if (this.start(command, call.changesResource)) return;

@@ -97,6 +97,13 @@ test('a start that ignores the abort is reported only after the process has been
   expect(sent.map(({ type }) => type)).toEqual(['call', 'abort']);
 });
 
+test("a program's children are killed at its exit only on request", () => {
+  const { run, events, started } = begin('monitor');
+  run();
+  events().message({ type: 'run', call: 1, program: 2, argv: ['/bin/sh'], timeoutMs: 1000, killsChildren: true });
+  expect(started.map(({ killsChildren }) => killsChildren)).toEqual([false, true]);
+});
+
 test('with on-fail=block, a timeout leaves the programs for inspection', async () => {
   const { run, actions, ended } = begin('monitor', { sparesChildren: true });
   run();
