@@ -9,7 +9,7 @@ import { run, sleep, tryRun, until } from '../../lab/command.ts';
 
 /** In User-Mode Linux, `/dev/watchdog` is a built-in device that does nothing. softdog is the second device. */
 const watchdog = '/dev/watchdog1';
-/** In the guest, the rest of the startup can take more than 2 s after the daemon has armed the watchdog. */
+/** In the guest, the daemon's first turns run uncompiled code, and can block it for more than 2 s. */
 const countdownS = 5;
 /** The watchdog timeout for scenes in which two daemons, a shell and an agent share the guest's single CPU. */
 const busyCountdownS = 10;

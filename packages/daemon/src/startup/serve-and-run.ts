@@ -225,11 +225,6 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     failed: (err) => log.warn({ event: 'readiness.failed', err }, 'cannot record which services have local data'),
   });
   daemon.afterTurn(() => localData.update());
-  // Arm the watchdog before any resource can start. If that fails, the node must not start.
-  await selfFencing.begin(node, () => messaging.isQuorumHeldNow());
-  history.begin();
-  daemon.afterTurn(() => started.availability.update());
-  const done = daemon.run();
   const health = new HealthReporter({
     self,
     disk,
@@ -243,7 +238,6 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     publish: (update) => daemon.request(update),
     record: (...entry) => record('node', ...entry),
   });
-  health.start();
   const resilience = new ResilienceReporter({
     node,
     resilience: status.resilience,
@@ -261,7 +255,6 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     suspect: (input) => daemon.give(input),
     log,
   });
-  daemon.afterTurn(() => units.update());
   const readiness = new ReadinessReporter({
     sources: backend,
     units,
@@ -274,7 +267,6 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     request: backend.request,
     log,
   });
-  daemon.afterTurn(() => readiness.update());
   const restartChecks = new RestartChecks({
     self: node.self,
     cib: () => node.cib,
@@ -282,7 +274,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     publish: (values) => backend.request(factRequest(node.self, values)),
     failed: (err) => log.warn({ event: 'readiness.failed', err }, 'could not run the standby checks'),
   });
-  const stopChecks = runWhileNeeded(daemon, [
+  const checks = [
     ...restartChecks.periodicChecks,
     ...versions.periodicChecks,
     ...certificateWatch({
@@ -301,7 +293,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     alertCheck(node, resilience),
     alertCheck(node, replicas),
     rebootDriver({ backend, ownChecks: () => started.standbyChecks.fresh(), log }),
-  ]);
+  ];
   const addresses = new AddressTracker({
     ...started.addresses,
     node,
@@ -310,7 +302,17 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     request: backend.request,
     record: (...entry) => record('node', ...entry),
   });
+  // Arm the watchdog before any resource can start, but after all other setup, during which nothing could feed it. If
+  // that fails, the node must not start.
+  await selfFencing.begin(node, () => messaging.isQuorumHeldNow());
+  history.begin();
+  daemon.afterTurn(() => started.availability.update());
+  daemon.afterTurn(() => units.update());
+  daemon.afterTurn(() => readiness.update());
+  const stopChecks = runWhileNeeded(daemon, checks);
   daemon.afterTurn(() => addresses.update());
+  const done = daemon.run();
+  health.start();
   log.info({ event: 'daemon.ready', pid: process.pid }, `${self} of cluster ${cluster} is up`);
   void consoleHost.begin();
   void notify(log, 'READY=1', `STATUS=node ${self} of cluster ${cluster}`);
