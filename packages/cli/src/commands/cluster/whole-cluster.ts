@@ -2,6 +2,7 @@
 import type { StatusReport } from '@systole/api';
 import { clusterStopAttribute } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
+import { noWayOutWarning } from '@systole/procedures/watchdog';
 import type { Context } from '../../shell/context.ts';
 import { needNoKills } from '../../shell/kills.ts';
 import { until } from '../../shell/until.ts';
@@ -20,6 +21,8 @@ export async function stopAll(context: Context): Promise<void> {
     context.remark(
       `warning: not online, and therefore not stopped: ${absent.join(', ')}. Unless they start with the others, they must be fenced before any resource starts`,
     );
+  const reset = noWayOutWarning(report);
+  if (reset !== undefined) context.remark(reset);
   const what = `all resources, and the daemons on ${online.join(', ')}`;
   if (context.options.isDryRun) return context.answer({ nodes: online }, `would stop ${what}`);
   if (context.terminal.isInteractive && !(await context.confirm(`Stop ${what}?`))) return;
