@@ -72,6 +72,12 @@ test('there is no lease while the third node is down, so a pause of the standby 
   expect(text).not.toMatch(/wiki-server: started →/);
 });
 
+test('there is no lease while the arbiter is down, so a pause of the standby does not kill the service', () => {
+  const settings = { ...fastFailoverSettings(2), graceMs: 5000, watchdog: false };
+  const text = after(settings, { kind: 'pause', node: 2, forMs: 4000 }, { kind: 'arbiterDown', forMs: 22_000 })(10_000);
+  expect(text).not.toMatch(/lease has expired/);
+});
+
 test('a node that returns before the takeover restarts the service, without a reset', () => {
   const text = after(withGrace, { kind: 'pause', node: 1, forMs: 900 })(14_000);
   expect(text).not.toMatch(/resets itself|promoting/);

@@ -165,7 +165,8 @@ test('the moved copy stops first if cibadmin ends maintenance', async () => {
   const cluster = await running();
   expect(await cluster.shell('maintenance on')).toBeUndefined();
   const seen = moveByHand(cluster);
-  const xml = '<crm_config><cluster_property_set id="o"><nvpair id="f" name="fencing-enabled" value="false"/></cluster_property_set></crm_config>';
+  const xml =
+    '<crm_config><cluster_property_set id="o"><nvpair id="f" name="fencing-enabled" value="false"/></cluster_property_set></crm_config>';
   expect(await cluster.tool(['cibadmin', '--replace', '--scope', 'crm_config', '--xml-text', xml])).toBeUndefined();
   cluster.nodes.run(10_000);
   await expectOneCopy(cluster, seen);

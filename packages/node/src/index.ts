@@ -50,4 +50,4 @@ export type { ProbeEffect, ProbeInput, ProbeOutcome, ProbeTarget } from './probe
 export { runningSince } from './probes/probed-services.ts';
 export { probeTimeoutMs } from './probes/timing.ts';
 export { isActiveOnlyElsewhere } from './routing/address-router.ts';
-export type { GuardLeases, LeaseGuard, LeasesGuarded } from './leases/contract.ts';
+export type { GuardLeases, GuardsInherited, LeaseGuard, LeasesGuarded } from './leases/contract.ts';

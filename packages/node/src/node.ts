@@ -663,6 +663,9 @@ export class ClusterNode {
       case 'serviceReloaded':
         this.#probes.take(input);
         break;
+      case 'guardsInherited':
+        this.#leases.inherited();
+        break;
       case 'leasesGuarded':
         this.#leases.take(input);
         break;

@@ -176,7 +176,10 @@ test('a stored device for one machine that lists two nodes is used for neither',
 
 describe('after a machine is replaced', () => {
   const unusable = (fencers: VirtualFencers): readonly string[] =>
-    fencers.fencer('beta').assessment().unusable.map(({ device: id, target }) => `${id} ${target}`);
+    fencers
+      .fencer('beta')
+      .assessment()
+      .unusable.map(({ device: id, target }) => `${id} ${target}`);
 
   function replaced(...devices: readonly FenceDevice[]): VirtualFencers {
     const fencers = cluster(...devices);

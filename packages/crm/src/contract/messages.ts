@@ -37,7 +37,9 @@ import type {
   Origin,
   ReplicaState,
   ResourceHistory,
-  Author, Unmanaged } from '@systole/cib';
+  Author,
+  Unmanaged,
+} from '@systole/cib';
 import { defined, type Epoch, fail, ok, type Result } from '@systole/kernel';
 import type { TransitionAction } from '@systole/pe';
 import { Ajv } from 'ajv';

@@ -21,12 +21,18 @@ const nameOf = ({ id, name = id }: NodeState): string => name;
 const isSameList = (a: readonly string[], b: readonly string[]): boolean =>
   a.length === b.length && a.every((one, index) => one === b[index]);
 
-export function isRecorded({ status: { unmanaged = nothingUnmanaged } }: Cib, { resources, nodes }: Unmanaged): boolean {
+export function isRecorded(
+  { status: { unmanaged = nothingUnmanaged } }: Cib,
+  { resources, nodes }: Unmanaged,
+): boolean {
   return isSameList(unmanaged.resources, resources) && isSameList(unmanaged.nodes, nodes);
 }
 
 /** Records what is unmanaged now. The nodes must clear their copies of the `forgotten` histories. */
-export function withUnmanaged(cib: Cib, { resources, nodes }: Unmanaged): { cib: Cib; forgotten: readonly Forgotten[] } {
+export function withUnmanaged(
+  cib: Cib,
+  { resources, nodes }: Unmanaged,
+): { cib: Cib; forgotten: readonly Forgotten[] } {
   if (isRecorded(cib, { resources, nodes })) return { cib, forgotten: [] };
   const { unmanaged: before = nothingUnmanaged, ...status } = cib.status;
   const released = new Set(before.resources).difference(new Set(resources));

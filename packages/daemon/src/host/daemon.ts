@@ -187,6 +187,7 @@ export class Daemon {
       };
     });
     this.#schedule();
+    this.#leases.begin();
     this.#parts.messaging.begin();
     this.#parts.kernelLocks?.begin();
     return done.finally(() => {

@@ -26,7 +26,10 @@ function hostOf(program = driverPath(ownPlaces(), 'lease-guard')) {
       program,
       renewIn: (descriptor) => (seen.descriptor = descriptor),
       detach: (pid) => (detached.add(pid), () => void detached.delete(pid)),
-      give: (input) => (input.type === 'hint' ? seen.events.push(input.resource) : seen.leases.push(input.leases)),
+      give: (input) =>
+        input.type === 'leasesGuarded'
+          ? seen.leases.push(input.leases)
+          : seen.events.push(input.type === 'hint' ? input.resource : input.type),
       record: (_level, event) => seen.events.push(event),
     });
     onTestFinished(() => {

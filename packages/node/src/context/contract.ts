@@ -29,7 +29,7 @@ import type { QuorumSettings } from '@systole/quorum';
 import type { RemoteLinkEffect, RemoteLinkInput } from '@systole/remote/remote-link';
 import type { FencingEvent, FencingRecords } from '@systole/stonith';
 import type { AddressEffect, AddressInput, ConnectionEffect, ConnectionsObserved } from '../addresses/contract.ts';
-import type { GuardLeases, LeasesGuarded } from '../leases/contract.ts';
+import type { GuardLeases, GuardsInherited, LeasesGuarded } from '../leases/contract.ts';
 import type { ProbeEffect, ProbeInput, ServiceReloaded } from '../probes/contract.ts';
 
 export type NodeInput =
@@ -70,6 +70,7 @@ export type NodeInput =
   | ConnectionsObserved
   | ProbeInput
   | LeasesGuarded
+  | GuardsInherited
   | ServiceReloaded
   /** Requests and confirmations from the kernel's lock manager. */
   | Extract<LocksInput, { type: 'wanted' | 'locksStopped' | 'fileLock' }>

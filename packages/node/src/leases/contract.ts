@@ -20,6 +20,11 @@ export interface GuardLeases {
   readonly leases: string;
 }
 
+/** The daemon's previous run has left guards, on which the other nodes may still rely. */
+export interface GuardsInherited {
+  readonly type: 'guardsInherited';
+}
+
 /** The leases whose guards are running. Empty if one has failed. */
 export interface LeasesGuarded {
   readonly type: 'leasesGuarded';

@@ -52,14 +52,15 @@ export function haveQuorum(members: readonly string[], votes: Pick<Votes, 'setti
   return suffice(members, votes, hasDeviceVote);
 }
 
-/** Whether these members have quorum only together with `node`, whatever a quorum device votes. */
+/** Whether these members have quorum only together with `node`. A witness may vote for the others, and so may an arbiter that is up. */
 export function isLastVote(
   node: string,
   members: readonly string[],
   votes: Pick<Votes, 'settings' | 'status'>,
 ): boolean {
   const others = members.filter((name) => name !== node);
-  return suffice(members, votes, false) && !suffice(others, votes, true);
+  const remain = votes.settings.device?.kind === 'arbiter' ? haveQuorum(others, votes) : suffice(others, votes, true);
+  return suffice(members, votes, false) && !remain;
 }
 
 /** Whether the members that stay would have to give up their resources without this one. */

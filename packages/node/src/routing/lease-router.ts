@@ -15,6 +15,7 @@ export class LeaseRouter {
   readonly #facts: () => LeaseFacts;
   readonly #context: NodeContext;
   #requested: GuardLeases | undefined;
+  #hasInherited = false;
   #guarded = '';
   /** The value of the last update, until it may be repeated. */
   #sent: string | undefined;
@@ -31,6 +32,8 @@ export class LeaseRouter {
     if (this.#requested?.leases === '' && fastFailoversOf(this.#crm.cib.configuration).length === 0) return;
     if (!this.#crm.hasJoined) return;
     const facts = this.#facts();
+    // A new lease without quorum would only kill its service. Inherited guards are replaced, because nothing watches them.
+    if (this.#requested === undefined && !this.#hasInherited && !facts.hasQuorum) return;
     const wanted = wantedGuards(facts);
     if (this.#requested && this.#requested.leases !== wanted.leases && mustKeep(this.#requested, facts)) return;
     const shared = transientAttributes(nodeState(facts.cib, facts.self)).get(nodeFacts.leases.name) ?? '';
@@ -43,6 +46,10 @@ export class LeaseRouter {
       this.#context.emit(wanted);
     }
     if (publishes !== shared && publishes !== this.#sent && !this.#isPublishing) this.#publish(facts.self, publishes);
+  }
+
+  inherited(): void {
+    this.#hasInherited = true;
   }
 
   take({ leases }: LeasesGuarded): void {

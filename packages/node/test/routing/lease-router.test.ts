@@ -74,6 +74,7 @@ function routerOf(changed: Partial<LeaseFacts> = {}) {
   };
   return {
     crm,
+    router,
     step,
     guarded: (leases: string) => step(() => router.take({ type: 'leasesGuarded', leases })),
     configure: (text: string) => step(() => (crm.cib = { ...crm.cib, configuration: configured(text) })),
@@ -114,15 +115,22 @@ test("the previous run's guards stay until the node has joined", () => {
 });
 
 test('without quorum, no lease begins', () => {
-  const changed = { hasQuorum: false, isLastVote: true };
+  const changed = { hasQuorum: true, isLastVote: true };
   const { step } = routerOf(changed);
-  expect([step(), step(() => (changed.isLastVote = false))]).toEqual([['guard '], []]);
+  const loseQuorum = (): unknown => Object.assign(changed, { hasQuorum: false, isLastVote: false });
+  expect([step(), step(loseQuorum)]).toEqual([['guard '], []]);
   expect(step(() => (changed.hasQuorum = true))).toEqual([`guard ${wikiLease}`]);
+});
+
+test('a daemon that starts without quorum only replaces the guards of its previous run', () => {
+  const { router, step } = routerOf({ hasQuorum: false });
+  expect([step(), step(() => router.inherited())]).toEqual([[], [`guard ${wikiLease}`]]);
 });
 
 test('without quorum, a lease is withdrawn only when its service has stopped', () => {
   const changed = { hasQuorum: false, killCommandOf: facts.killCommandOf };
-  const { step, guarded, delivered, configure } = routerOf(changed);
+  const { router, step, guarded, delivered, configure } = routerOf(changed);
+  router.inherited();
   step();
   guarded(wikiLease);
   expect([delivered(), configure(`${fastWiki}property maintenance-mode=true`)]).toEqual([[], []]);

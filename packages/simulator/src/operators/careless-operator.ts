@@ -116,8 +116,7 @@ export class CarelessOperator {
       case 'fence':
         return yield* this.#takeDown(terminal, kind, node, options);
       case 'cancel': {
-        if (terminal.replacedDevices.length > 0) return { text: 'stonith trust', steps: terminal.trustReplacedDevices() };
-    const { procedure } = seen.cib.status;
+        const { procedure } = seen.cib.status;
         return (
           procedure !== undefined &&
           (yield* terminal.command('cluster cancel', (run) => cancel(run, procedure), options))
@@ -298,6 +297,7 @@ export class CarelessOperator {
       text: JSON.stringify(settings),
       steps: terminal.changeSettings(settings),
     });
+    if (terminal.replacedDevices.length > 0) return { text: 'stonith trust', steps: terminal.trustReplacedDevices() };
     const { procedure } = seen.cib.status;
     if (procedure !== undefined) {
       const node = machines.all.find(({ name }) => name === procedure.node)?.id ?? 0;

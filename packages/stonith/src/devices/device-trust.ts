@@ -112,7 +112,14 @@ export class DeviceTrust {
       .filter((one) => one.state === 'distrusted' && one.outletDigest === this.#describe(one)?.outletDigest)
       .map((record) => {
         const { target, device, at: since } = record;
-        return { kind: 'distrusted', target, device, since, reason: distrustReason(record), ...(record.boot === noBoot && { isReplaced: true }) };
+        return {
+          kind: 'distrusted',
+          target,
+          device,
+          since,
+          reason: distrustReason(record),
+          ...(record.boot === noBoot && { isReplaced: true }),
+        };
       });
   }
 

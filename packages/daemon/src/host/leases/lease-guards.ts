@@ -7,7 +7,7 @@ import process from 'node:process';
 import { formatDuration, sh } from '@systole/kernel';
 import { sendSignal } from '@systole/linux/processes/killed-processes';
 import type { Hint } from '@systole/lrm';
-import type { GuardLeases, LeaseGuard, LeasesGuarded } from '@systole/node';
+import type { GuardLeases, GuardsInherited, LeaseGuard, LeasesGuarded } from '@systole/node';
 import type { AgentCommand } from '@systole/ra';
 import { uptimeMs, writeRenewal } from './renewal.ts';
 
@@ -27,7 +27,7 @@ export interface LeaseGuardParts {
   readonly renewIn: (descriptor: number | undefined) => void;
   /** Moves a process out of the daemon's cgroup, so that a signal to the daemon's unit misses it. Returns what to call at its exit. */
   readonly detach: (pid: number) => () => void;
-  readonly give: (input: LeasesGuarded | Hint) => void;
+  readonly give: (input: LeasesGuarded | GuardsInherited | Hint) => void;
   readonly record: (level: 'warn' | 'error', event: string, text: string, fields: Record<string, string>) => void;
 }
 
@@ -56,6 +56,11 @@ export class LeaseGuards {
   constructor(parts: LeaseGuardParts) {
     this.#parts = parts;
     if (this.#files().length > 0) parts.renewIn(this.#open());
+  }
+
+  /** Called when the node starts. */
+  begin(): void {
+    if (this.#files().some((file) => !file.endsWith(killedSuffix))) this.#parts.give({ type: 'guardsInherited' });
   }
 
   /** The new guards start before the old ones end. */

@@ -227,6 +227,7 @@ export class Daemons {
       isLeaving: false,
       watched: new Set(),
     });
+    if (this.#parts.leases.has(machine)) daemon.give({ type: 'guardsInherited' });
     this.#parts.locks?.daemonStarted(machine);
     this.#parts.serviceNetwork?.daemonStarted(machine.id);
     this.#parts.corosync?.begin({

@@ -28,6 +28,10 @@ export class LeaseGuards {
     this.#parts = parts;
   }
 
+  has(machine: Machine): boolean {
+    return this.#machines.has(machine.id);
+  }
+
   replace(machine: Machine, guards: readonly LeaseGuard[]): void {
     const known = this.#machines.get(machine.id);
     if (guards.length === 0) this.#machines.delete(machine.id);
