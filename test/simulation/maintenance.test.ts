@@ -42,3 +42,25 @@ test('the service of a node that fails in maintenance is recovered as soon as th
   expect(violation).toBeUndefined();
   expect(transcript.lines(6000, 12_000).join('\n')).toContain('web0: starting → started');
 });
+
+const web = { id: 'web0', kind: 'primitive', members: [], stickiness: 1, migrationThreshold: 0, prefers: 2 } as const;
+
+test.for<readonly [string, readonly (readonly [number, Fault])[]]>([
+  ['nothing else happens', []],
+  ['the DC loses power', [[9, { kind: 'power', node: 1, forMs: 30_000 }]]],
+  ['the DC crashes as maintenance ends', [[20.02, { kind: 'crash', node: 1, forMs: 2000 }]]],
+  ["the new node's daemon restarts", [[9, { kind: 'leave', node: 3, forMs: 2000 }]]],
+])('a service that was moved by hand does not run twice after maintenance, if %s', ([, more]) => {
+  const faults: readonly (readonly [number, Fault])[] = [
+    [5, { kind: 'operator', command: { type: 'maintenance', isOn: true } }],
+    [7, { kind: 'movedByHand', resource: 'web0', node: 3 }],
+    [20, { kind: 'operator', command: { type: 'maintenance', isOn: false } }],
+    ...more,
+  ];
+  const inOrder = faults.toSorted(([a], [b]) => a - b);
+
+  const { violation, transcript } = run(plan(inOrder, { resources: [web], loadMs: 0 }), shipped);
+
+  expect(violation).toBeUndefined();
+  expect(transcript.lines(0, 20_000).join('\n')).toContain('started by hand');
+});

@@ -190,6 +190,8 @@ export type Fault =
   | VolumeRollback
   | DatabaseFault
   | { readonly kind: 'serviceDies'; readonly resource: string }
+  /** An operator stops a running primitive, and starts it on this node. It must be unmanaged or in maintenance. */
+  | { readonly kind: 'movedByHand'; readonly resource: string; readonly node: number }
   | { readonly kind: 'fence'; readonly fault: FenceFault; readonly forMs: number }
   /** All traffic is blocked between a remote node, given by its machine number, and these members. */
   | { readonly kind: 'remoteCut'; readonly remote: number; readonly members: readonly number[]; readonly forMs: number }

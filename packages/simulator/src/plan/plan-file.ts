@@ -221,6 +221,7 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
   volumeDiskMissing: Type.Object({ node, forMs: ms }),
   volumeRollback: Type.Object({ node, afterMs: ms, during: oneOf('power cut', 'disk failure'), forMs: ms }),
   serviceDies: Type.Object({ resource: id }),
+  movedByHand: Type.Object({ resource: id, node }),
   fence: Type.Object({
     fault: Type.Object(
       {

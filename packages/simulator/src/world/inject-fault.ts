@@ -273,6 +273,12 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
         services.set(machine, service, 'stopped', 'died');
       break;
     }
+    case 'movedByHand':
+      for (const { machine, service } of services.where(fault.resource)) {
+        services.set(machine, service, 'stopped', 'stopped by hand');
+        services.set(fault.node, service, 'started', 'started by hand');
+      }
+      break;
     case 'fence':
       fence.add(fault.fault);
       later(fault.forMs, () => fence.remove(fault.fault));
