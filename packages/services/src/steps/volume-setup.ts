@@ -84,7 +84,7 @@ export const awaitingReplication = ({ primitive, port }: Volume, node: string, s
 
 type Copies = Pick<VolumeSetup, 'volume' | 'source' | 'peer' | 'pin'>;
 
-/** Whether the source's disk has failed after the peer was synchronized, so that only the peer has the accepted writes. */
+/** Whether only the peer has a usable copy. It may be outdated, in which case the record keeps it from being promoted. */
 function hasLostSource({ volume, source, peer }: Copies, { cib, state }: ServiceRound): boolean {
   const [own, other] = [source, peer].map(
     ({ node }) =>
@@ -110,11 +110,16 @@ const failingOver = (copies: Copies, action: ServiceAction): ServiceAction => ({
 export function needingSource(copies: Copies): ServiceAction {
   const { volume, source, peer } = copies;
   const replace = sh`systole service replace-disk ${volume.name} ${source.node}`;
-  const cause = `the copy on ${source.node} is outdated or its disk has failed, so ${volume.name} keeps its volume, and its current data is on ${peer.node}. ${ending}. If the disk has failed, then run: ${replace} DEVICE`;
+  const promote = sh`systole service promote ${volume.name} ${peer.node}`;
+  // A rollback would also erase an outdated copy, which may be the only one left.
+  const causeIn = ({ cib }: ServiceRound): string =>
+    soleCopyOf(cib.configuration, volume) === source.node
+      ? `the disk on ${source.node} has failed, and the copy on ${peer.node} may lack the latest writes, so ${volume.name} keeps its volume. ${ending}. If the service then stays stopped and that disk is lost permanently, accept the loss with: ${promote}`
+      : `the copy on ${source.node} is outdated or its disk has failed, so ${volume.name} keeps its volume, and its current data is on ${peer.node}. ${ending}. If the disk has failed, then run: ${replace} DEVICE`;
   return failingOver(copies, {
     text: `checking the copies of ${volume.name}`,
     node: source.node,
-    decide: (round) => (hasLostSource(copies, round) ? { cause } : done),
+    decide: (round) => (hasLostSource(copies, round) ? { cause: causeIn(round) } : done),
   });
 }
 

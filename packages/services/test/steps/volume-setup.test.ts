@@ -96,6 +96,14 @@ test("the rollback of a set-up keeps the volume if the source's disk has failed"
   });
 });
 
+test('a complete peer that the record excludes is kept, but not called current', () => {
+  const outdated = reporting(recording(promoted, 'n1'), 'n2', 'broken: outdated [code=disconnected]');
+  const failed = reporting(outdated, 'n1', 'broken: the disk has failed [code=disk-failed]');
+  expect(decisionOf(needingSource(copies), failed)).toEqual({
+    cause: expect.stringMatching(/n2 may lack the latest writes.*keeps its volume.*service promote wiki n2$/) as string,
+  });
+});
+
 test('a peer that does not begin to synchronize causes a warning, but no rollback', () => {
   const wait = awaitingReplication(volume, 'n1');
   const broken = reporting(promoted, 'n1', 'broken: not connected');
