@@ -116,6 +116,28 @@ describe('a pair of servers', { ...skipIf(hasRedis.unmet), timeout: 120_000 }, (
     },
   );
 
+  test.for(['*', 'appendonlydir/*.manifest', 'appendonlydir'])(
+    'a server that has lost %s is not promoted for the position that it had stored',
+    async (lost) => {
+      const pair = await Pair.open('appendonly yes\nsave ""');
+      await pair.seed(a, 'old');
+      await pair.replicate();
+      await pair.redis(a, 'SET', 'new', '1');
+      await pair.redis(a, 'WAIT', '1', '0');
+      await pair.monitorUntil(() => [a, b].every((node) => existsSync(join(pair.work, node, 'systole-position'))));
+      await pair.must(a, 'demote', 'stop');
+      await pair.must(b, 'stop');
+      for (const path of globSync(join(pair.work, a, lost))) rmSync(path, { recursive: true });
+      for (const node of [a, b]) await pair.must(node, 'start');
+      await until('it has a new file', async () => (await pair.redis(a, 'INFO')).includes('aof_rewrite_in_progress:0'));
+      for (const node of [a, b, a, b]) await pair.must(node, 'monitor');
+      expect((await pair.act(a, 'promote')).stderr).toContain('has newer data');
+      await pair.must(b, 'promote');
+      await pair.monitorUntil(() => pair.attribute('replication-db', a) === 'in-sync');
+      expect(await pair.redis(a, 'GET', 'new')).toBe('1');
+    },
+  );
+
   test('refuses writes while its lost replica could be promoted, and continues once that node is fenced', async () => {
     const pair = await Pair.open('');
     await pair.replicate();

@@ -31,6 +31,13 @@ export async function storePosition(server: RedisServer, isDurable: boolean): Pr
     await instance.attempt(`flush ${path}`, instance.run(['sync', '-d', path, settings.directory]));
 }
 
+/** For a start without the append-only file. The position would otherwise vouch for the next one, which may hold an old snapshot. */
+export async function discardPosition(server: RedisServer): Promise<void> {
+  const [path, { instance, settings }] = [positionFile(server), server];
+  if (await statIfPresent(path))
+    await instance.runAsUser('sh', '-c', 'rm -f "$0" && sync -d "$1"', path, settings.directory);
+}
+
 /** The stored position, plus the bytes that the append-only file has gained since. A rewrite makes those unknown. */
 export async function storedPosition(server: RedisServer, info: Info): Promise<RedisData['stored']> {
   const path = positionFile(server);

@@ -8,7 +8,7 @@ import { isTrue } from '../../src/ocf-values.ts';
 import { announceStart, rememberExpected } from '../../src/replication/actions.ts';
 import type { AgentAnswer } from '../../src/resident.ts';
 import { memberOf } from './driver.ts';
-import { statIfPresent } from './files.ts';
+import { discardPosition, statIfPresent } from './files.ts';
 import { nowhere } from './info.ts';
 import { tendReplica } from './monitor.ts';
 import { isInfo, type RedisServer } from './server.ts';
@@ -44,12 +44,9 @@ export async function validate({ instance: { call }, settings }: RedisServer): P
   return { code: exitCode.ok };
 }
 
-/** With `appendonly`, Redis ignores its snapshot and starts empty, even if there is no append-only file yet. */
-async function hasOnlySnapshot({ settings }: RedisServer): Promise<boolean> {
-  const [snapshot, ...logs] = await Promise.all(
-    [settings.snapshotFile, settings.manifest, settings.aofFile].map(statIfPresent),
-  );
-  return (snapshot?.size ?? 0) > 0 && logs.every((one) => one === undefined);
+async function loadsAof({ settings }: RedisServer): Promise<boolean> {
+  const logs = await Promise.all([settings.manifest, settings.aofFile].map(statIfPresent));
+  return settings.isAofConfigured && logs.some((one) => one !== undefined);
 }
 
 /** The primary will know the replica by its node's name. */
@@ -64,9 +61,13 @@ export async function launch(server: RedisServer): Promise<void> {
   const options = `--daemonize no --supervised no --replica-read-only yes --repl-backlog-ttl 0 --replica-announce-port ${settings.port}`;
   const argv = [settings.program, settings.config, ...options.split(' '), '--pidfile', '', '--replicaof', ...nowhere];
   argv.push('--replica-announce-ip', instance.self);
-  if (settings.isAofConfigured && (await hasOnlySnapshot(server))) {
-    instance.marks.set('without-aof', '');
-    argv.push('--appendonly', 'no');
+  if (!(await loadsAof(server))) {
+    await discardPosition(server);
+    // With `appendonly`, Redis ignores its snapshot and starts empty, even if there is no append-only file yet.
+    if (settings.isAofConfigured && (await statIfPresent(settings.snapshotFile))?.size) {
+      instance.marks.set('without-aof', '');
+      argv.push('--appendonly', 'no');
+    }
   }
   const sockets = dirname(settings.socket);
   if (isRuntimeDirectory(sockets) && !existsSync(sockets))
