@@ -1,5 +1,5 @@
 /** `ocf:systole:mariadb` with real servers: full copies, and what becomes of the data that they replace. */
-import { appendFileSync, existsSync } from 'node:fs';
+import { appendFileSync, existsSync, rmSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { run } from '../../../test/lab/command.ts';
 import { skipIf } from '../../../test/support/needs.ts';
@@ -55,6 +55,47 @@ describe('MariaDB servers', { ...skipIf(hasMariadb.unmet), timeout: 300_000 }, (
     await servers.must(b, 'start');
     await servers.untilInSync(a, b);
     expect([await servers.rows(b), servers.kept(b).length]).toEqual([0, 1]);
+  });
+
+  test('rebuild a standby that has lost the file of a table, while it was running or stopped', async () => {
+    const servers = await Servers.replicating([a, b]);
+    await servers.insert(a, 3);
+    await servers.untilInSync(a, b);
+    rmSync(`${servers.work}/${b}/shop/orders.ibd`);
+    await servers.monitorUntil([a, b], 'it is rebuilt', () => servers.kept(b).length === 1);
+    await servers.untilInSync(a, b);
+    await servers.must(b, 'stop');
+    await servers.untilInSync(a);
+    rmSync(`${servers.work}/${b}/shop`, { recursive: true });
+    await servers.must(b, 'start');
+    await servers.untilInSync(a, b);
+    expect([await servers.rows(b), servers.kept(b).length]).toEqual([3, 2]);
+  });
+
+  test('find the files of every kind of table, and accept a loss that the primary shares', async () => {
+    const servers = await Servers.replicating([a, b]);
+    using admin = servers.client(a, 'admin');
+    for (const statement of [
+      'CREATE DATABASE `Other-ü`',
+      'CREATE TABLE `Other-ü`.`a b#c.d/é` (id SERIAL, body TEXT, FULLTEXT (body))',
+      'CREATE TABLE con (id INT) PARTITION BY RANGE (id) SUBPARTITION BY HASH (id) (PARTITION `p-1` VALUES LESS THAN (9))',
+      'CREATE TEMPORARY TABLE scratch (id INT)',
+      'CREATE SEQUENCE numbers',
+      'CREATE TABLE discarded (id INT)',
+      'ALTER TABLE discarded DISCARD TABLESPACE',
+    ])
+      await admin.query(statement);
+    await servers.sql(a, 'SET GLOBAL innodb_file_per_table = OFF');
+    await admin.query('CREATE TABLE shared (id INT)');
+    await servers.sql(a, 'SET GLOBAL innodb_file_per_table = ON');
+    await servers.sql(a, `CREATE TABLE shop.elsewhere (id INT) DATA DIRECTORY '${servers.work}/tmp-${a}'`);
+    const isPublished = () => [a, b].every((node) => servers.attribute('db-lost-files', node) === 'shop/discarded.ibd');
+    await servers.monitorUntil([a, b], 'both lack only that file', isPublished);
+    await servers.must(b, 'stop');
+    await servers.untilInSync(a);
+    await servers.must(b, 'start');
+    await servers.untilInSync(a, b);
+    expect([isPublished(), servers.kept(b)]).toEqual([true, []]);
   });
 
   test('report a replica outside the cluster that confirms commits', async () => {

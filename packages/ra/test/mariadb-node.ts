@@ -38,6 +38,8 @@ export class SimulatedMariadb {
   /** The user of each connection, by ID. That of `app` has a commit that waits for a standby. */
   readonly connections: Map<number, string> = new Map();
   readonly accounts: Set<string> = new Set();
+  /** In InnoDB's dictionary. */
+  readonly tables: string[] = [];
   /** A commit has succeeded that no standby has. */
   hasAcknowledgedAlone = false;
   #lastId = 100;
@@ -81,6 +83,7 @@ export class SimulatedMariadb {
     const [, expression] = /^SELECT (.*) AS value$/u.exec(sql) ?? [];
     if (expression !== undefined) return [{ value: this.#value(expression) }];
     if (sql.includes('has_databases')) return [{ has_databases: 1 }];
+    if (sql.includes('innodb_sys_tables')) return this.tables.map((name) => ({ name, space: 5 }));
     if (sql.includes('global_priv')) return [...this.accounts].map((user) => ({ user }));
     if (sql === 'SHOW BINARY LOGS') return [{ Log_name: 'bin.000001' }];
     if (sql.includes('processlist'))

@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import { expect, test } from 'vitest';
 import { observe } from '../agents/mariadb/driver.ts';
 import { parseGtids, recordedPosition, relationTo } from '../agents/mariadb/gtid.ts';
+import { checkFiles } from '../agents/mariadb/lost-files.ts';
 import { installCopy } from '../agents/mariadb/monitor.ts';
 import { readSettings, serverArguments, unverified } from '../agents/mariadb/settings.ts';
 import { launch } from '../agents/mariadb/start.ts';
@@ -259,4 +260,37 @@ test('option files cannot weaken the settings that the guarantee depends on', ()
   expect(serverArguments(readSettings({}), weak)).toEqual(
     expect.arrayContaining([...durable, '--read-only', '--skip-slave-start', '--skip-relay-log-recovery']),
   );
+});
+
+test.for([
+  ['has it', 'none', 'diverged'],
+  ['lacks another one', 'shop/other.ibd', 'diverged'],
+  ['lacks it too', 'shop/orders.frm shop/orders.ibd', 'contained'],
+  ['may lack it', 'shop/a.ibd ...', 'contained'],
+] as const)('a standby that starts without a table, when the primary %s', async ([, published, relation]) => {
+  const nodes = await replicating('b');
+  nodes.server('b').tables.push('SYS_FOREIGN', 'shop/#sql-alter-1', 'shop/orders');
+  nodes.set('db-lost-files@a', published);
+  nodes.set('run-b/mariadb-db/starting', '');
+  await nodes.use('b', checkFiles);
+  rmSync(`${nodes.work}/run-b/mariadb-db/starting`);
+  expect(nodes.get('db-lost-files@b')).toBe('shop/orders.frm shop/orders.ibd');
+  expect((await nodes.use('b', observe)).upstream).toBe(relation === 'diverged' ? '' : 'a');
+  expect((await compare(nodes, 'b')).relation).toBe(relation);
+});
+
+test('a file that has only just disappeared from a running standby is not lost yet', async () => {
+  const nodes = await replicating('b');
+  nodes.server('b').tables.push('shop/orders');
+  nodes.set('db-lost-files@a', 'none');
+  await nodes.use('b', checkFiles);
+  expect((await compare(nodes, 'b')).relation).toBe('contained');
+});
+
+test('a restarted standby waits for the last primary, and names the command that overrides that', async () => {
+  const nodes = await replicating('b');
+  lose(nodes, 'a');
+  nodes.server('b').threads.clear();
+  await nodes.act('b', tendStandby);
+  expect(nodes.get('replication-db@b')).toMatch(/^broken: waiting for a, .* attribute b set db-data-status FORCED$/u);
 });

@@ -10,6 +10,7 @@ import { cancelCopy, readCopy, startCopy } from './copy.ts';
 import { isUnverified } from './files.ts';
 import * as gtid from './gtid.ts';
 import { hasBacklog, hasOtherData, isSpent, lacksLog, readLink, slaveStatus, startLink, stopLink } from './link.ts';
+import { hasFilesLostBy, lostFilesHeldBy } from './lost-files.ts';
 import { keepRewoundLogs } from './rewind.ts';
 import { makeReadOnly, resign, setGate, takeOver } from './roles.ts';
 import { type MariadbServer, nodeOf } from './server.ts';
@@ -69,11 +70,13 @@ async function observeStandby(server: MariadbServer, id: number, state: readonly
   if (server.instance.marks.has('draining'))
     return { ...own, upstream: nobody, isLoading: !receives && (await hasBacklog(server, link)) };
   const hasOwnWrites = state.some(({ serverId }) => serverId === id);
-  if (hasOwnWrites || isSpent(link)) return { ...own, upstream: nobody };
+  const upstream = status['Master_Host'] ?? nobody;
+  if (hasOwnWrites || isSpent(link) || (await lostFilesHeldBy(server)).has(upstream))
+    return { ...own, upstream: nobody };
   return {
     ...own,
     offset: gtid.offsetOf([...state, ...gtid.parseGtids(status['Gtid_IO_Pos'] ?? '')]),
-    upstream: status['Master_Host'] ?? nobody,
+    upstream,
     link: applies && status['Slave_IO_Running'] === 'Yes' ? 'up' : 'down',
     cannotSave: !applies,
     backlogS: Number(status['Seconds_Behind_Master']),
@@ -137,6 +140,9 @@ async function compare(server: MariadbServer, primary: string): Promise<Comparis
   else relation = link !== undefined && hasOtherData(link) ? 'diverged' : gtid.relationTo(state, log);
   if (relation === 'contained' && link && lacksLog(link) && Number(link.status['Master_Server_Id']) === log.id)
     relation = 'expired';
+  const lost = (await lostFilesHeldBy(server)).get(primary);
+  if (lost !== undefined) server.instance.call.log(`this server has lost the file ${lost}, so it needs a new copy`);
+  if (lost !== undefined || (relation === 'expired' && (await hasFilesLostBy(server, primary)))) relation = 'diverged';
   await keepRewoundLogs(server, relation === 'diverged' ? [] : gtid.forkOf(state, log.state));
   server.instance.marks.set('primary-gtids', gtid.formatGtids(log.state));
   return { relation, offset: gtid.offsetOf(log.state) };

@@ -11,6 +11,7 @@ import { memberOf, observe } from './driver.ts';
 import { copyEventStatus } from './events.ts';
 import { accept, discarded, keptName, reportKept } from './files.ts';
 import { retryLink } from './link.ts';
+import { checkFiles, lostFilesHeldBy } from './lost-files.ts';
 import { acceptWrites, makeReadOnly } from './roles.ts';
 import { isClient, type MariadbServer, nodeOf } from './server.ts';
 import { codeOf, NoResponse } from './session.ts';
@@ -137,6 +138,11 @@ async function monitorPrimary(server: MariadbServer, observed: Server): Promise<
     const until = settings.isStrict ? 'connects (strict mode)' : 'reconnects, or its node has been fenced';
     return degraded(server, `unavailable: MariaDB refuses writes until a standby ${until}`);
   }
+  const [held] = (await instance.attempt('compare the lost files', lostFilesHeldBy(server))) ?? [];
+  if (held !== undefined) {
+    const [node, file] = held;
+    return degraded(server, `this server has lost the file ${file}; move the service to ${node}, which still has it`);
+  }
   if (!(await instance.attempt('check the other replicas', hasForeignVoter(server))))
     return { code: exitCode.promoted };
   return degraded(
@@ -189,6 +195,7 @@ export async function monitor(server: MariadbServer): Promise<AgentAnswer> {
     const observed = await observe(server);
     marks.delete('hung');
     if (cluster.isAvailable) await instance.attempt('report the kept data', reportKept(server));
+    if (!marks.has('starting')) await instance.attempt('check the files of the tables', checkFiles(server));
     const answer = await (observed.isPrimary ? monitorPrimary : monitorStandby)(server, observed);
     return verdict ?? answer;
   } catch (error) {

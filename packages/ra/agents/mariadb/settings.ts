@@ -100,6 +100,8 @@ const required =
 const preferred = {
   // One thread cannot apply what concurrent clients commit, and a promotion waits for the backlog.
   'slave-parallel-threads': '4',
+  // The relay log is synced after each event, and the statement's text would be one more of those.
+  'replicate-annotate-row-events': 'OFF',
   'slave-net-timeout': '10',
   'max-binlog-size': '100M',
   // Since 11.4, a server without replicas would never delete a binary log.

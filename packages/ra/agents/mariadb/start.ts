@@ -14,6 +14,7 @@ import { sendScript, startSender } from './copy.ts';
 import { memberOf, observe } from './driver.ts';
 import { prepareData } from './files.ts';
 import { formatGtids, parseGtids } from './gtid.ts';
+import { checkFiles } from './lost-files.ts';
 import { saveLogs } from './rewind.ts';
 import { newStandbyId } from './roles.ts';
 import type { MariadbServer } from './server.ts';
@@ -131,6 +132,7 @@ export async function advanceStart(server: MariadbServer): Promise<void> {
   }
   if (existsSync(`${layout.work}/gtids`)) await server.script('rm gtids; sync .');
   await upgradeTables(server, version.value);
+  await instance.attempt('check the files of the tables', checkFiles(server));
   for (const name of ['rewinding', 'starting']) instance.marks.delete(name);
 }
 

@@ -6,6 +6,7 @@ import { withdraw } from '../../src/replication/actions.ts';
 import type { AgentAnswer } from '../../src/resident.ts';
 import { stopHelper } from './copy.ts';
 import { memberOf } from './driver.ts';
+import { withdrawLostFiles } from './lost-files.ts';
 import type { MariadbServer } from './server.ts';
 import { NoResponse } from './session.ts';
 
@@ -13,6 +14,7 @@ export async function withdrawState(server: MariadbServer): Promise<void> {
   const { instance } = server;
   if (!instance.cluster.isAvailable) return;
   await instance.perform(withdraw(memberOf(server)));
+  await withdrawLostFiles(server);
   await reportLags(instance, memberOf(server), now());
 }
 
