@@ -92,7 +92,7 @@ describe('the PostgreSQL pair', { ...skipIf(tooSlow, noPair), timeout }, () => {
     await pair.expectNoLoss();
     await pair.untilPrints(standby, 'status', /has lost files of tables/);
     await pair.cluster.boot(primary);
-    await pair.untilReplication(primary, /in-sync|streaming from|broken.*has lost files/);
+    await pair.untilReplication(primary, /in-sync|broken.*has lost files/);
     expect(await pair.sh(primary, `cat ${directory}/PG_VERSION`)).toContain('15');
   });
 

@@ -96,6 +96,41 @@ describe('directories', options, () => {
     expect(await pair.sql('n2', 'SELECT sum(n) FROM invoices', '\\connect app')).toBe('4');
   });
 
+  test('a standby that has lost the file of a table is broken until it has rejoined', async () => {
+    await using pair = await LocalPair.open();
+    await beginWithTablespace(pair);
+    await pair.sql('n1', 'CREATE TABLE orders AS SELECT 1 AS n');
+    await untilReplayed(pair);
+    const file = await pair.sql('n1', "SELECT pg_relation_filepath('orders')");
+    await pair.sh('n2', `rm $DATA/${file}`);
+    await pair.untilAttribute('n2', 'replication-db', new RegExp(`^broken: it has lost the file .*${file} .*rejoin`));
+    expect([pair.attribute('n2', 'db-data-status'), pair.attribute('n2', 'master-db')]).toEqual([
+      'STREAMING|SYNC',
+      '1',
+    ]);
+    pair.setStatus('n2', 'REJOIN');
+    await pair.untilInSync('n2');
+    expect(await pair.sql('n2', 'TABLE orders')).toBe('1');
+  });
+
+  test('a former primary is broken while checkpoints fail on a last resort that has lost a database', async () => {
+    await using pair = await LocalPair.open();
+    await beginWithTablespace(pair);
+    await pair.sql('n1', 'CREATE DATABASE app', '\\connect app', 'CREATE TABLE orders AS SELECT 1');
+    await untilReplayed(pair);
+    await pair.sh(
+      'n2',
+      `rm -r $DATA/base/${await pair.sql('n1', "SELECT oid FROM pg_database WHERE datname = 'app'")}`,
+    );
+    await pair.untilAttribute('n2', 'replication-db', /^broken/);
+    await pair.crash('n1');
+    await pair.perform('n2 promote', 'n1 start');
+    await pair.untilAttribute('n1', 'replication-db', /^broken: .*checkpoints fail on n2.*dump those on n1 first/);
+    expect(await pair.sql('n1', '\\connect app', 'TABLE orders')).toBe('1');
+    await pair.sql('n2', 'DROP DATABASE app');
+    await pair.untilInSync('n1');
+  });
+
   test('a standby stays in sync while databases are created, moved and dropped', async () => {
     await using pair = await LocalPair.open();
     await beginWithTablespace(pair);
@@ -265,6 +300,26 @@ describe('a running pair', options, () => {
     await pair.untilAttribute('n2', 'db-data-status', /DISCONNECT/);
     await pair.perform('n2 start');
     await pair.untilInSync('n2');
+  });
+
+  test('a standby that has never admitted clients is broken, and fails them after a failover', async () => {
+    await using pair = await LocalPair.open();
+    const addRule = (node: Node, rule: string): Promise<string> =>
+      pair.sh(node, `echo 'host ${rule} samenet scram-sha-256' >>$DATA/pg_hba.conf`);
+    await addRule('n1', 'replication,postgres replicator');
+    await pair.begin();
+    await addRule('n1', 'all all');
+    await pair.sql('n1', 'SELECT pg_reload_conf()');
+    await pair.untilAttribute('n2', 'replication-db', /^broken.*pg_hba.conf rejects all clients/);
+    await pair.crash('n1');
+    await pair.perform('n2 promote');
+    expect(await pair.act('n2', 'monitor')).toMatchObject({
+      code: 191,
+      stderr: expect.stringContaining('unavailable: pg_hba.conf rejects all clients'),
+    });
+    await addRule('n2', 'all all');
+    await pair.sql('n2', 'SELECT pg_reload_conf()');
+    await pair.monitorUntil('n2 admits clients', async () => (await pair.act('n2', 'monitor')).code === 8);
   });
 
   test('missing libraries and the settings of ALTER SYSTEM are published', async () => {

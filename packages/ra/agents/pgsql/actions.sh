@@ -132,9 +132,9 @@ monitor_standby() {
 		read_replay_row "$@"
 		has_slots=$5 sent_end=$6
 		judge_replay
-		! cause=$(disk_problem || full_tablespace) || replay_state=broken replay_cause=$cause
-		! { needs_restart || [ "$activity" = delayed ]; } || needs_repair=true
 		check_admission
+		! cause=$(impairment) || replay_state=broken replay_cause=$cause
+		! { needs_restart || [ "$activity" = delayed ]; } || needs_repair=true
 	fi
 	if read_statuses; then
 		has_flag offline || check_databases
@@ -247,6 +247,7 @@ agent_promote() {
 	! is_marked restoring || { unmark restoring && reload_settings; }
 	# A database that is still lost when this server becomes a standby again is detected again.
 	[ ! -L "$loss_record" ] || rm -f "$loss_record"
+	[ ! -L "$file_loss_record" ] || rm -f "$file_loss_record"
 	start_job checkpoint
 	offer_promotion
 	report_replication ''
@@ -260,6 +261,7 @@ agent_demote() {
 	stop_instance follow barrier checkpoint report || fail "cannot kill the processes of the server" || return
 	update_record
 	clear_flag promoted
+	publish checkpoint-failed ''
 	if has_flag hung; then
 		! read_statuses || update_score
 	elif $was_running; then

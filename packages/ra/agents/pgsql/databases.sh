@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Detects a standby that has lost the directory of a database. Such a server keeps streaming, and PostgreSQL would promote it.
+# Detects a standby that has lost the directory of a database, or the file of a table. Such a server keeps streaming, and PostgreSQL would promote it.
 #
 # A directory is lost if it has disappeared from this node, and the catalog still lists it. One that this node never had does not count,
 # because the primary lacks it too. Directories are identified by their PG_VERSION file, because replay re-creates them without it.
@@ -8,6 +8,8 @@
 database_record=$disk_dir/databases
 # A symbolic link to the lost directory. It stays if the directory returns, because replay may have continued without it.
 loss_record=$disk_dir/lost-database
+# A symbolic link to a lost file of a table or an index. It stays too, because replay re-creates such a file without its contents.
+file_loss_record=$disk_dir/lost-file
 # Lower numbers are reserved for the objects that initdb creates.
 first_user_oid=16384
 
@@ -51,7 +53,7 @@ track_databases() {
 
 # Accepts the databases that the present data has.
 forget_databases() {
-	rm -f "$database_record" "$loss_record" && sync -d "$disk_dir" || return
+	rm -f "$database_record" "$loss_record" "$file_loss_record" && sync -d "$disk_dir" || return
 	track_databases || log "cannot write $database_record"
 }
 
@@ -67,10 +69,34 @@ has_lost_database() {
 	[ -L "$loss_record" ] && is_subject_to_database_check && damage="it has lost the database files in $(readlink "$loss_record")"
 }
 
+# Whether this standby is known to have lost the file of a table or an index. Sets `damage` for the operator.
+has_lost_file() {
+	[ -L "$file_loss_record" ] && is_subject_to_database_check &&
+		damage="it has lost the file $(readlink "$file_loss_record") of a table or an index"
+}
+
+# Records a file that this standby lacks, unless the primary lacks it too. It runs in the background, after read_statuses.
+track_table_files() {
+	is_subject_to_database_check && [ "$peer_status" = LATEST ] && lost=$(lost_table_files) || return 0
+	[ -n "$lost" ] || [ -L "$file_loss_record" ] || return 0
+	shared=$(attribute "$peer" reboot "$name-lost-files") || return
+	case $shared in checking | *...) return 0 ;; esac
+	if recorded=$(readlink "$file_loss_record"); then
+		is_listed "${recorded#"$data"/}" "$shared" && rm "$file_loss_record" || return 0
+	fi
+	# The first query may have begun before a table was dropped. A rewind or a swap may have begun too.
+	lost=$(lost_table_files | grep -xF "$lost" | grep -vxF -m 1 "$(echo "$shared" | tr ' ' '\n')") && [ -n "$lost" ] && has_database || return 0
+	ln -sfn "$data/$lost" "$file_loss_record" && sync -d "$disk_dir"
+	note "this standby has lost the file $data/$lost"
+}
+
 # Whether any remaining database has a table that initdb did not create.
 has_user_tables() {
 	for path in "$data"/base/*/[1-9]????* "$data"/pg_tblspc/*/PG_*/*/[1-9]????*; do
-		! is_number "${path##*/}" || [ "${path##*/}" -lt $first_user_oid ] || [ ! -e "${path%/*}/PG_VERSION" ] || return 0
+		is_number "${path##*/}" && [ "${path##*/}" -ge $first_user_oid ] || continue
+		# Only a database's default tablespace has that file.
+		holder=${path%/*}
+		[ ! -e "$holder/PG_VERSION" ] && [ ! -e "$data/base/${holder##*/}/PG_VERSION" ] || return 0
 	done
 	return 1
 }
@@ -83,7 +109,7 @@ is_damaged() {
 
 # Prints the loss and its remedy.
 database_loss() {
-	has_lost_database && echo "$damage; check its disk, then run \"systole postgresql rejoin\" on $self"
+	{ has_lost_database || has_lost_file; } && echo "$damage; check its disk, then run \"systole postgresql rejoin\" on $self"
 }
 
 # Records a new loss. Fails if this standby is damaged. It then stops streaming, so the primary excludes it and continues alone.

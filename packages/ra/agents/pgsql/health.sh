@@ -95,8 +95,10 @@ check_refusing_server() {
 }
 
 # Whether any rule admits clients from the network, and no earlier rule rejects all of them. There is no row if the file is not loaded.
+# The replication user's rule also names the database "postgres", for pg_rewind.
 admission_query="WITH rule AS (SELECT row_number() OVER () AS place, * FROM pg_hba_file_rules)
 	SELECT EXISTS (SELECT FROM rule a WHERE type LIKE 'host%' AND auth_method <> 'reject' AND database <> '{replication}'
+		AND NOT (database = '{replication,postgres}' AND user_name <> '{all}')
 		AND address NOT IN ('127.0.0.1', '::1', 'localhost') AND NOT EXISTS (SELECT FROM rule r
 			WHERE r.place < a.place AND r.auth_method = 'reject' AND r.type IN ('host', a.type)
 			AND (r.database @> '{all}' OR r.database @> a.database) AND (r.user_name @> '{all}' OR r.user_name @> a.user_name)
@@ -117,10 +119,19 @@ check_admission() {
 	esac
 }
 
+# A standby must admit clients if the primary does, even if it has never done so. Call it after read_statuses.
+adopt_admission() {
+	has_flag accepting || [ "$peer_status" != LATEST ] || [ "$(attribute "$peer" reboot "$name-admits-clients")" != yes ] || set_flag accepting
+}
+
+report_admission() {
+	if has_flag accepting && ! has_flag rejecting; then publish admits-clients yes; else publish admits-clients ''; fi
+}
+
 # Prints why a running server is of little use to clients, so that the other one is preferred.
 impairment() {
 	[ -z "$storage_problem" ] || { echo "$storage_problem" && return; }
-	disk_problem || { has_flag rejecting && echo 'pg_hba.conf has begun to reject all clients from the network'; } ||
+	disk_problem || { has_flag rejecting && echo 'pg_hba.conf rejects all clients from the network'; } ||
 		{ is_standby && full_tablespace; }
 }
 

@@ -14,12 +14,15 @@ sql_everywhere() {
 	done) && echo "$rows" | sort -u
 }
 
+lost_table_files() {
+	sql_everywhere "SELECT path FROM pg_class, pg_relation_filepath(oid) AS path
+		WHERE relpersistence = 'p' AND path IS NOT NULL AND (pg_stat_file(path, true)).size IS NULL"
+}
+
 # A database without its directory refuses connections, so its PG_VERSION file stands for its tables.
 # shellcheck disable=SC2086 # one argument for each path
 lost_files() {
-	cataloged=$(cataloged_databases) && missing_files $cataloged || return
-	sql_everywhere "SELECT path FROM pg_class, pg_relation_filepath(oid) AS path
-		WHERE relpersistence = 'p' AND path IS NOT NULL AND (pg_stat_file(path, true)).size IS NULL"
+	cataloged=$(cataloged_databases) && missing_files $cataloged && lost_table_files
 }
 
 # The libraries of C functions, which extensions consist of, and those that the settings load.
@@ -51,6 +54,7 @@ report_inventory() {
 		report_lost_files
 	else
 		publish lost-files ''
+		! read_statuses || { track_table_files; adopt_admission; }
 	fi
 	libraries=$(missing_libraries) && publish missing-libraries "$(echo "$libraries" | paste -sd ' ')"
 	read_clock

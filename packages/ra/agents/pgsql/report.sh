@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# The background job that publishes what an administrator should know, as the node attributes PRIMITIVE-NAME. Only lost-files decides anything.
+# The background job that publishes what an administrator or the other nodes should know, as the node attributes PRIMITIVE-NAME.
 #   pending-restart  The settings that change at the next restart, and server_version if the program has been replaced.
 #   settings         NAME=VALUE for the configured settings that should be equal on both nodes.
 #   file-settings    NAME=VALUE for the other settings in its files, with a "+" before those that should be equal on both nodes.
@@ -11,6 +11,8 @@
 #   low-space        KIB:PATH for a directory of a standby that has less free space than that.
 #   missing-libraries  Their names.
 #   lost-files         The files of tables and indexes that the primary lacks, or "checking".
+#   admits-clients     "yes" if pg_hba.conf admits clients from the network.
+#   checkpoint-failed  "yes" from the primary, if the checkpoint that admits a synchronous standby has failed.
 #   aborted-shutdown   ACTION TIME, from a stop or a demotion of the primary.
 
 report_interval_s=5
@@ -33,7 +35,7 @@ publish() {
 # Kept data is still there.
 withdraw_report() {
 	for attribute_name in pending-restart settings file-settings unsafe-settings logical-slots archive-failing low-space \
-		missing-libraries lost-files; do publish $attribute_name ''; done
+		missing-libraries lost-files admits-clients checkpoint-failed; do publish $attribute_name ''; done
 }
 
 # Reading pg_file_settings updates pending_restart in this session, so changes count before a reload too.
@@ -127,6 +129,7 @@ agent_report() {
 	if ! has_flag offline && is_running; then
 		remember_tablespaces
 		stamp_directories
+		report_admission
 		report_inventory
 		report_space
 		report_settings

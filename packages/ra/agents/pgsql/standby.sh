@@ -120,6 +120,14 @@ attach() {
 	esac
 }
 
+# Prints why the primary cannot make any standby synchronous, and the remedy.
+admission_obstacle() {
+	[ "$(attribute "$peer" reboot "$name-checkpoint-failed")" = yes ] || return
+	remedy="see $logfile there"
+	! has_primary_lost_files || remedy="$loss; dump those on $self first, then drop and restore them on $peer"
+	echo "it cannot become synchronous, because checkpoints fail on $peer: $remedy"
+}
+
 report_streaming() {
 	clear_flag hung copy-after
 	discard_incoming
@@ -128,6 +136,7 @@ report_streaming() {
 		lag=$(($(position "$primary_end") - progress))
 	fi
 	read_statuses && ! is_current "$own_status" || return 0
+	! cause=$(admission_obstacle) || { report_broken "$cause"; return; }
 	[ "${lag:-0}" -gt 0 ] || lag=''
 	report_replication catching-up "${lag:+${lag}B}" "streaming from $peer"
 }

@@ -17,8 +17,8 @@
 #   unrecoverable  The WAL mixes two histories, or a database is lost, so the server cannot start.
 #   compared   The WAL has been compared with that of the other node.
 #   no-room    A copy has filled the disk beside the old data.
-#   accepting  pg_hba.conf has admitted network clients since the start.
-#   rejecting  It no longer does.
+#   accepting  pg_hba.conf has admitted network clients since the start, here or on the primary.
+#   rejecting  It admits none here now.
 #   bad-config The server runs with its previous settings, because postgresql.conf has an error.
 #   replaced   The data is not what this agent last saw here.
 #   no-resume  The next start is that of a standby, even after a graceful shutdown.

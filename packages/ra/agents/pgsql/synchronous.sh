@@ -63,7 +63,9 @@ await_only() {
 # The checkpointer is the process that makes commits wait, and it has read the new setting once it has completed a checkpoint.
 # Every commit that did not wait lies before the position that this job prints.
 agent_barrier() {
-	sql_if_full 0 CHECKPOINT && sql_if_full 0 'SELECT pg_current_wal_flush_lsn()'
+	sql_if_full 0 CHECKPOINT || { publish checkpoint-failed yes; return 1; }
+	publish checkpoint-failed ''
+	sql_if_full 0 'SELECT pg_current_wal_flush_lsn()'
 }
 
 # has_passed_barrier NODE

@@ -431,6 +431,24 @@ describe('database directories', () => {
     expectRefused(machine, 'it has lost the database files in');
   });
 
+  test.for([
+    ['none', /^broken: it has lost the file .*base\/5\/16390 .*postgresql rejoin/u],
+    ['base/5/1', /^broken/u],
+    ['base/5/1 base/5/16390', /^in-sync$/u],
+    ['base/5/1 ...', /^in-sync$/u],
+    ['checking', /^in-sync$/u],
+  ] as const)('a standby lacks the file of a table, and the primary lacks "%s"', ([files, report]) => {
+    const machine = withDatabase();
+    machine.setAttribute('n2', 'db-lost-files', files);
+    machine.set({ lost_here: 'base/5/16390' });
+    machine.act('report');
+    machine.set({ lost_here: '' });
+    machine.wait(60);
+    machine.act('report');
+    expect(machine.perform('monitor').report).toMatch(report);
+    machine.perform('promote');
+  });
+
   test('a standby that has tables in another database keeps streaming, as the last resort', () => {
     const machine = withDatabase();
     machine.write(table, 'rows');
