@@ -115,6 +115,13 @@ describe('a volume on a loop device', skipIf(tools.unmet), () => {
       expect(await releaseAfter(script)).toBe('released');
     });
 
+    test('by an overlay whose layer is named through a symbolic link, and by no other', async () => {
+      const script = `mkdir 'data/a b' base merged other empty && ln -s 'data/a b' 'the link' &&
+        mount -t overlay -o "lowerdir=$PWD/base:$PWD/the link" overlay merged &&
+        mount -t overlay -o lowerdir=$PWD/base:$PWD/empty overlay other || exit`;
+      expect(await releaseAfter(script, 'mountpoint -q other && echo mounted')).toBe('released, mounted');
+    });
+
     test('by a mounted image file', async () => {
       const script = 'mkfs.ext4 -q data/image 4M >/dev/null && mkdir image && mount -o loop data/image image || exit';
       expect(await releaseAfter(script)).toBe('released');

@@ -64,12 +64,25 @@ resume_nfs_server() {
 	[ -z "$paused_nfs_threads" ] || timeout $search_timeout_s rpc.nfsd "$paused_nfs_threads" || warn "cannot restart the NFS server"
 }
 
-# list_overlays MOUNT_TABLE...: prints "MAJOR:MINOR MOUNT_POINT" for the overlay mounts that have a layer on the volume.
+# resolve_paths PATHS: follows the symbolic links in each line, in the notation of the mount table. The targets need not exist any more.
+resolve_paths() {
+	unescape "$1" | timeout -s KILL $search_timeout_s xargs -r -d '\n' realpath -m -- | sed 's/\\/\\134/g; s/ /\\040/g; s/\t/\\011/g'
+}
+
+# list_overlays MOUNT_TABLE...: prints "MAJOR:MINOR MOUNT_POINT" for the overlay mounts that have a layer on the volume. The table has
+# each layer as it was named in the mount options.
 list_overlays() {
-	grep -hs ' - overlay ' "$@" | awk '{
+	layers=$(grep -hs ' - overlay ' "$@" | awk '{
 		count = split($NF, words, /[,:=]/)
 		for (i = 1; i <= count; i++) if (words[i] ~ /^\//) print words[i], $3, $5
-	}' | select_on_volume | cut -d ' ' -f 2- | sort -u
+	}' | sort -u)
+	[ -n "$layers" ] || return 0
+	# The resolved paths count only if there is exactly one for each layer.
+	{ resolve_paths "$(printf '%s\n' "$layers" | cut -d ' ' -f 1)"; printf '%s\n' "$layers"; } | awk '
+		NF == 1 { resolved[++paths] = $0 }
+		NF == 3 { print; overlay[++count] = $2 " " $3 }
+		END { if (paths == count) for (i = 1; i <= count; i++) print resolved[i], overlay[i] }
+	' | select_on_volume | cut -d ' ' -f 2- | sort -u
 }
 
 # list_path_users DIRECTORY: the files of an overlay may report the device of one of its layers, so they are also found by their path.
