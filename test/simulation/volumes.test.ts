@@ -22,6 +22,10 @@ test.for(seeds)('the volume of seed %i loses no write, and heals itself', (seed)
   expect(run(volumePlan(seed), shipped).violation).toBeUndefined();
 });
 
+test.for([575_200_688, 221_345_240])('a primary without its disk and its peer is fenced in time: seed %i', (seed) => {
+  expect(run(volumePlan(seed), shipped).violation).toBeUndefined();
+});
+
 type Faults = readonly (readonly [seconds: number, fault: Fault])[];
 
 const trio = volumeSettings(3);

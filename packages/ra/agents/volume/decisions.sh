@@ -151,6 +151,11 @@ has_usable_data() {
 	[ "$disk" = UpToDate ] || [ "$peer_disk" = UpToDate ]
 }
 
+# Such a primary cannot claim the record, so only its peer's return can resume its writes.
+is_stranded() {
+	[ "$suspended" != no ] && ! is_connected && ! has_usable_data
+}
+
 # A primary whose disk has failed writes only to its peer, and cannot note that in the disk's metadata.
 is_bypassing_disk() {
 	[ "$role" = Primary ] && ! has_disk

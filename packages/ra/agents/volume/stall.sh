@@ -4,6 +4,8 @@
 # "stalled SINCE" while this node's disk does not respond. A standby answers the primary with "responding SINCE".
 stall_attribute=volume-stall-$primitive
 disk_test_interval_ms=10000
+# How long a demotion without a usable disk waits for the peer to reconnect, which saves this node from being fenced.
+stranded_wait_ms=30000
 
 # Runs in the background, because it blocks on a disk that hangs. Without it, an idle volume would have no request to wait for.
 agent_test_disk() {
@@ -67,6 +69,9 @@ report_stall() {
 
 # The unmount would only block until its timeout. Detaching the disk by force makes the kernel panic if a request completes later.
 check_releasable() {
+	# A stop follows a demotion that has already waited.
+	[ "$action" != demote ] || wait_while $stranded_wait_ms is_stranded || return
+	! is_stranded || refuse $OCF_ERR_GENERIC "cannot unmount the volume, because it has no usable disk, and $peer is not connected" || return
 	measure_stall
 	[ ! -e "$runtime/abandoned" ] || ! peer_is_current ||
 		refuse $OCF_ERR_GENERIC "cannot unmount the volume, because $backing does not respond"

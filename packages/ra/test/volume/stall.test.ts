@@ -1,6 +1,6 @@
 /** A disk that stops responding without returning errors. */
 import { expect, test } from 'vitest';
-import { disconnected, type Machine, useMachines } from './machine.ts';
+import { disconnected, inSync, type Machine, useMachines } from './machine.ts';
 
 const { primary, secondary } = useMachines();
 
@@ -27,6 +27,20 @@ test('is reported, and after a minute the primary fails, gives up its score, and
   expect(node.score).toBe('-INFINITY');
   const { code, calls } = node.run('stop');
   expect([code, calls.filter((call) => call.startsWith('umount'))]).toEqual([1, []]);
+});
+
+const stranded = (): Machine => primary().set({ drbd: { ...disconnected, disk: 'Diskless', suspended: 'fencing' } });
+
+test.for(['demote', 'stop'])('without its disk and its peer, %s neither unmounts nor resumes the writes', (action) => {
+  const node = stranded().hurry();
+  const { code, reason, calls } = node.run(action);
+  expect([code, calls.filter((call) => call.startsWith('umount')), node.drbd.suspended]).toEqual([1, [], 'fencing']);
+  expect(reason).toContain('it has no usable disk, and n2 is not connected');
+});
+
+test('a demotion without a disk succeeds if the peer reconnects while it waits', () => {
+  const node = stranded().after('sleep *', { drbd: { ...inSync, disk: 'Diskless', suspended: 'no' } });
+  expect([node.run('demote').code, node.drbd.role]).toEqual([0, 'Secondary']);
 });
 
 test('is released gracefully if it recovers before the demotion', () => {

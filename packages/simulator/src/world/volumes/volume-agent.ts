@@ -60,6 +60,7 @@ const REATTACH_INTERVAL_MS = 20_000;
 const STALL_LIMIT_MS = 60_000;
 const STALL_LEAD_MS = 20_000;
 const POLL_MS = 200;
+const STRANDED_WAIT_MS = 30_000;
 const STEPS_PER_MONITOR = 3;
 
 /** The record as it was read, on which a later change is conditional. */
@@ -148,9 +149,18 @@ export class VolumeAgent {
   }
 
   /** The unmount blocks while writes are suspended, or the disk does not respond. */
-  *demote(): Procedure<boolean> {
+  *demote(peerWaitMs = STRANDED_WAIT_MS): Procedure<boolean> {
     const [device, { drbd, sleep }] = [this.#device, this.#parts];
     if (device?.role !== 'Primary') return true;
+    const isStranded = (): boolean =>
+      device.isSuspended &&
+      device.connection !== 'Connected' &&
+      device.disk !== 'UpToDate' &&
+      device.peerDisk !== 'UpToDate';
+    for (let waitedMs = 0; isStranded(); waitedMs += POLL_MS) {
+      if (waitedMs >= peerWaitMs) return false;
+      yield* sleep(POLL_MS);
+    }
     if (this.#isAbandoned && drbd.isStalled(device) && isPeerCurrent(device)) return false;
     if (device.isSuspended) yield* this.#convergeWithoutService();
     this.#comparison = undefined;
@@ -160,7 +170,7 @@ export class VolumeAgent {
   }
 
   *stop(): Procedure<boolean> {
-    if (!(yield* this.demote())) return false;
+    if (!(yield* this.demote(0))) return false;
     this.#comparison = undefined;
     const state = this.#device ?? downState;
     if (isPeerCurrent(state)) yield* this.#locked(this.#release());
