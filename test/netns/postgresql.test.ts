@@ -112,7 +112,7 @@ describe('the PostgreSQL pair', { ...skipIf(tooSlow, noPair), timeout }, () => {
       await pair.sh(node, `until [ -e ${flag} ]; do sleep 1; done`);
     }
     await editRules('1i host all all all reject');
-    await pair.untilPrints('n1', 'status', /is failing requests[^]*Already degraded: pgsql is failing requests/);
+    await pair.untilPrints('n1', 'status', /is failing requests[^]*Would not survive.*pg_hba.conf rejects all clients/);
     // The first server to notice may hand over to the other, which must then keep the role.
     await sleep(15_000);
     const before = promotions();
