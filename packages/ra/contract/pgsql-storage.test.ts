@@ -84,7 +84,7 @@ describe('directories', options, () => {
     await beginWithTablespace(pair);
     await pair.sql('n1', 'CREATE DATABASE app TABLESPACE space');
     await untilReplayed(pair);
-    for (const path of ['base', 'base/5', 'pg_tblspc/*/PG_*/$(ls $DATA/pg_tblspc/*/PG_* | sort -n | tail -n 1)']) {
+    for (const path of ['base', 'base/5', 'pg_tblspc/*/PG_*/[0-9]*']) {
       await pair.sh('n2', `rm -r $DATA/${path}`);
       expect((await pair.act('n2', 'promote')).stderr).toContain('it has lost the database files in');
       await pair.untilAttribute('n2', 'db-data-status', /DISCONNECT/);

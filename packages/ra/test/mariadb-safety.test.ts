@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { expect, test } from 'vitest';
 import { observe } from '../agents/mariadb/driver.ts';
 import { parseGtids, recordedPosition, relationTo } from '../agents/mariadb/gtid.ts';
-import { checkFiles } from '../agents/mariadb/lost-files.ts';
+import { checkFiles, hasFilesLostBy } from '../agents/mariadb/lost-files.ts';
 import { installCopy } from '../agents/mariadb/monitor.ts';
 import { readSettings, serverArguments, unverified } from '../agents/mariadb/settings.ts';
 import { launch } from '../agents/mariadb/start.ts';
@@ -293,4 +293,17 @@ test('a restarted standby waits for the last primary, and names the command that
   nodes.server('b').threads.clear();
   await nodes.act('b', tendStandby);
   expect(nodes.get('replication-db@b')).toMatch(/^broken: waiting for a, .* attribute b set db-data-status FORCED$/u);
+});
+
+test.for([
+  ['none', false],
+  ['shop/orders.ibd', false],
+  ['shop/other.ibd', true],
+  ['shop/orders.ibd ...', true],
+] as const)('old data may be the only copy of a table, if the primary lacks "%s": %s', async ([published, isHeld]) => {
+  const nodes = await replicating('b');
+  nodes.server('b').tables.push('shop/orders');
+  nodes.set('db-lost-files@a', published);
+  await nodes.use('b', checkFiles);
+  expect(await nodes.use('b', (server) => hasFilesLostBy(server, 'a'))).toBe(isHeld);
 });
