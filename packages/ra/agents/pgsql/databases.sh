@@ -93,7 +93,8 @@ track_table_files() {
 # Whether any remaining database has a table that initdb did not create.
 has_user_tables() {
 	for path in "$data"/base/*/[1-9]????* "$data"/pg_tblspc/*/PG_*/*/[1-9]????*; do
-		is_number "${path##*/}" && [ "${path##*/}" -ge $first_user_oid ] || continue
+		is_number "${path##*/}" || continue
+		[ "${path##*/}" -ge $first_user_oid ] || continue
 		# Only a database's default tablespace has that file.
 		holder=${path%/*}
 		[ ! -e "$holder/PG_VERSION" ] && [ ! -e "$data/base/${holder##*/}/PG_VERSION" ] || return 0
