@@ -26,7 +26,6 @@ const reviewed = {
     'listEvents',
     'streamEvents',
     'listTransitions',
-    'getResourceLogs',
     'queryMembers',
   ],
   targets: [
@@ -40,7 +39,7 @@ const reviewed = {
     'startProcedure',
     'controlProcedure',
   ],
-  // These change a node or the cluster, run programs, or reveal a key. A survey can stop and disable units.
+  // These change a node or the cluster, run programs, or can reveal a secret. A survey can stop and disable units.
   write: [
     'readmitNode',
     'shutDown',
@@ -65,6 +64,7 @@ const reviewed = {
     'reloadService',
     'createVersion',
     'runJob',
+    'getResourceLogs',
   ],
   root: ['fetchReplicationLogin', 'takeOver'],
 };

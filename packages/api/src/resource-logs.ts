@@ -13,8 +13,6 @@ export interface ResourceLog {
   readonly lines: readonly string[];
   /** When it was last written, in milliseconds since the Unix epoch. */
   readonly at?: number;
-  /** The service gets secrets from outside the configuration. Their earlier values are unknown, and so cannot be masked. */
-  readonly hasLocalSecrets?: true;
   /** Why it could not be read. */
   readonly problem?: string;
 }

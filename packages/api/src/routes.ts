@@ -395,11 +395,12 @@ export const routes = {
     action: 'read transitions',
     response: json<{ transitions: readonly TransitionRow[] }>(),
   },
+  /** A log can contain a secret that the cluster does not know and so cannot mask, such as a replaced password. */
   getResourceLogs: {
     method: 'GET',
     path: '/v1/resources/logs',
     summary: "Collect a resource's recent output from all members",
-    permission: 'read',
+    permission: 'write',
     action: 'read the logs of resources',
     parameters: parameters<{ resource: string; lines?: number }>({
       resource: 'ID of a primitive, group or clone.',

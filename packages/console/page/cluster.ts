@@ -28,6 +28,9 @@ export const useIsReadOnly = (): boolean => useContext(CeilingContext) === 'look
 /** True if the user's roles lack `write cib`. Fencing, configuration changes and the `service` commands require it. */
 export const RestrictedContext = createContext(false);
 
+/** Logs can contain secrets, so they require `write cib` and a session that is not read-only. */
+export const MayReadLogsContext = createContext(false);
+
 /** Whether to offer changes of the configuration, including those of services. */
 export function useMayConfigure(): boolean {
   const isRestricted = useContext(RestrictedContext);

@@ -7,6 +7,7 @@ import { post } from './api.ts';
 import {
   CeilingContext,
   ClusterContext,
+  MayReadLogsContext,
   RestrictedContext,
   StaleContext,
   useCluster,
@@ -111,30 +112,32 @@ function Console({ state, status, hello }: ConsoleProps): JSX.Element {
         <OpenActionContext.Provider value={isStale ? undefined : open}>
           <CeilingContext.Provider value={hello.isReadOnly === true ? 'look' : hello.may}>
             <RestrictedContext.Provider value={hello.isRestricted === true}>
-              {isWall ? (
-                <Wall staleSince={staleSince} />
-              ) : (
-                <div class={isStale ? 'app stale' : 'app'}>
-                  <Navigation route={route} hello={hello} signOut={(everywhere) => session.signOut(everywhere)} />
-                  <main>
-                    {banner}
-                    <div class="page" key={`${route.page} ${titleOf(route)}`}>
-                      <Page route={route} query={query} />
-                    </div>
-                    <Announcements />
-                  </main>
-                  {flow !== undefined && (
-                    <ActionDialog
-                      key={flow}
-                      flow={flow}
-                      signInMethods={signInMethods}
-                      banner={banner}
-                      open={open}
-                      close={close}
-                    />
-                  )}
-                </div>
-              )}
+              <MayReadLogsContext.Provider value={hello.isRestricted !== true && hello.isReadOnly !== true}>
+                {isWall ? (
+                  <Wall staleSince={staleSince} />
+                ) : (
+                  <div class={isStale ? 'app stale' : 'app'}>
+                    <Navigation route={route} hello={hello} signOut={(everywhere) => session.signOut(everywhere)} />
+                    <main>
+                      {banner}
+                      <div class="page" key={`${route.page} ${titleOf(route)}`}>
+                        <Page route={route} query={query} />
+                      </div>
+                      <Announcements />
+                    </main>
+                    {flow !== undefined && (
+                      <ActionDialog
+                        key={flow}
+                        flow={flow}
+                        signInMethods={signInMethods}
+                        banner={banner}
+                        open={open}
+                        close={close}
+                      />
+                    )}
+                  </div>
+                )}
+              </MayReadLogsContext.Provider>
             </RestrictedContext.Provider>
           </CeilingContext.Provider>
         </OpenActionContext.Provider>

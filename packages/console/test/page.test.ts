@@ -249,7 +249,7 @@ describe('the console', { ...skipIf(unmet), timeout }, () => {
     await page.getByText('Read-only').waitFor();
     const card = page.getByRole('region', { name: 'Last command' });
     expect(await card.innerText()).toMatch(/service deploy web\s+Failed: it has exited on n2\s+anna/);
-    expect(await page.locator('main .button').allInnerTexts()).toEqual(['Show logs']);
+    expect(await page.locator('main .button').allInnerTexts()).toEqual([]);
 
     fixture.daemon.isReadOnly = false;
     fixture.daemon.codes.add('full');

@@ -2,7 +2,8 @@
 import type { ResourceLogs as Report } from '@systole/api';
 import { consoleRoutes } from '@systole/api/console';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useContext, useState } from 'preact/hooks';
+import { MayReadLogsContext } from '../cluster.ts';
 import { Card, Pending } from '../components/layout.tsx';
 import { StatusLine } from '../components/status.tsx';
 import { Output } from '../components/text.tsx';
@@ -10,8 +11,9 @@ import { useQuery } from '../hooks.ts';
 
 const lines = 100;
 
-export function ResourceLogs({ name }: { readonly name: string }): JSX.Element {
+export function ResourceLogs({ name }: { readonly name: string }): JSX.Element | null {
   const [loads, setLoads] = useState(0);
+  if (!useContext(MayReadLogsContext)) return null;
   const button = (
     <button type="button" class="button" onClick={() => setLoads(loads + 1)}>
       {loads === 0 ? 'Show logs' : 'Refresh'}

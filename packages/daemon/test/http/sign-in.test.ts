@@ -303,7 +303,7 @@ test.for(['look', 'operate', 'configure'] as const)(
       node: [readsAll],
       dependencies: [anySession],
       loadBalancers: [readsAll],
-      resourceLogs: [readsAll, '?resource=web'],
+      resourceLogs: [[401, 401, 403, 200, 403, 200], '?resource=web'],
       agents: [[401, 401, configures, configures, configures, configures]],
       service: [readsAll],
       signOut: [anySession, {}],

@@ -58,9 +58,8 @@ export async function resourceLogs({ resource, lines }: LogRequest, site: Site):
         if (output.lines.length === 0) return [];
         const own = await new EnvironmentSecrets(showUnit).ofService(service);
         const secrets = distinctSecrets([...configured, ...own]);
-        const hasLocalSecrets = secrets.length > configured.length;
         const masked = withoutEchoes(output.lines.slice(-lines).join('\n'), secrets).split('\n');
-        return [{ ...about, ...output, lines: masked.map(presentable), ...(hasLocalSecrets && { hasLocalSecrets }) }];
+        return [{ ...about, ...output, lines: masked.map(presentable) }];
       } catch (error) {
         return [{ ...about, lines: [], problem: printable((error as Error).message) }];
       }

@@ -258,7 +258,7 @@ export class CallerAccess {
       }
       case 'gather':
         if (
-          ['takeover', 'console', 'service', 'reload', 'replicationLogin', 'restartCheck', 'version'].includes(
+          ['takeover', 'console', 'service', 'reload', 'replicationLogin', 'restartCheck', 'version', 'logs'].includes(
             request.question.what,
           )
         )

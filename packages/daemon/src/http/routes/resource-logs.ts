@@ -1,12 +1,5 @@
 /** The route that collects a resource's recent output from all members, for the shell and the console. */
-import {
-  type Gathered,
-  logLinesDefault,
-  logLinesMax,
-  type ResourceLog,
-  type ResourceLogs,
-  type StatusReport,
-} from '@systole/api';
+import { type Gathered, logLinesDefault, logLinesMax, type ResourceLogs, type StatusReport } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
 import { defined, ok, SystoleError } from '@systole/kernel';
 import { readClusterQuery } from '@systole/node';
@@ -15,16 +8,10 @@ import type { Backend } from '../request/backend.ts';
 import type { Handler } from '../request/dispatch.ts';
 import type { AppContext } from '../request/respond.ts';
 
-/** Old lines may contain a secret that has been replaced since. */
-const forReader = (log: ResourceLog): ResourceLog =>
-  log.hasLocalSecrets === true
-    ? { ...log, lines: [], problem: 'it may contain earlier secrets of the service, so it requires "write cib"' }
-    : log;
-
 export const resourceLogsHandler =
   (backend: Backend, isReadOnly: (context: AppContext) => boolean = () => false): Handler<'getResourceLogs'> =>
-  async ({ query, access, context }) => {
-    const seesSecrets = access.writesAll && !isReadOnly(context);
+  async ({ query, context }) => {
+    if (isReadOnly(context)) throw new SystoleError('permission', 'a read-only session may not read logs');
     const { resource: name = '', lines = logLinesDefault } = query;
     const resource = resourceIdOf(name);
     const report = backend.status.report();
@@ -37,7 +24,7 @@ export const resourceLogsHandler =
     const { parts, missing } = answer.value as Gathered;
     const logs = parts
       .toSorted((a, b) => (a.node < b.node ? -1 : 1))
-      .flatMap(({ node, logs: own = [] }) => own.map((log) => ({ node, ...(seesSecrets ? log : forReader(log)) })));
+      .flatMap(({ node, logs: own = [] }) => own.map((log) => ({ node, ...log })));
     const ids = new Set(rows.map(({ id }) => resourceIdOf(id)));
     const failures = failureOutputs(report).filter(
       (one) =>

@@ -187,7 +187,7 @@ describe('ACLs', () => {
     expect(one.isShutDown).toBe(false);
   });
 
-  test('keep a log from a reader if it may have an earlier secret of an environment file', async () => {
+  test('keep every log from a reader, because it may have a secret that the cluster no longer knows', async () => {
     await enforce({ kind: 'read', xpath: '/cib' });
     using directory = mkdtempDisposableSync(join(tmpdir(), 'logs-'));
     const [log, file] = [join(directory.path, 'app.log'), join(directory.path, 'env')];
@@ -205,9 +205,12 @@ describe('ACLs', () => {
     await clientOf('root').replace(draft.finish(), { override: 'force' });
     const logOf = async (user: string, resource: string) =>
       (await clientOf(user).getResourceLogs({ resource })).logs[0];
-    expect(await logOf('bob', 'filed')).toMatchObject({ lines: [], problem: expect.stringContaining('write cib') });
     expect((await logOf('root', 'filed'))?.lines).toEqual(['old-secret-1 ****** ******']);
-    expect((await logOf('bob', 'inline'))?.lines[0]).toMatch(/ \*{6}$/);
+    for (const resource of ['filed', 'inline']) {
+      await expect(logOf('bob', resource)).rejects.toMatchObject({ code: 'permission' });
+      const gather = `${routes.queryMembers.path}?what=logs&resource=${resource}&lines=10`;
+      expect((await one.app.request(gather, { headers: { 'x-systole-user': 'bob' } })).status).toBe(403);
+    }
   });
 
   test("do not let a reader write a recording to the node's disk", async () => {
