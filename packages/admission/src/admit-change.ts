@@ -9,6 +9,7 @@ import { type AgentName, type Cib, clusterOption, type Configuration, diff, empt
 import { checkChangedCib, newFormProblems, type Problem } from '@systole/cib/schema';
 import { secondNames } from '@systole/language/edits/renamed-resources';
 import { abandonedNodes } from './abandoned-nodes.ts';
+import { copyRecordViolations } from './copy-records.ts';
 import { dataRecordViolations } from './data-records.ts';
 import { addedHarm } from './harmful-settings.ts';
 import { unsatisfiable } from './lint/constraints.ts';
@@ -43,7 +44,7 @@ export interface AdmissionFacts {
   readonly override?: Override;
   /** The change comes from one of Pacemaker's tools. */
   readonly isFromTool?: boolean;
-  /** Absent: changes of replicated volumes are not checked. */
+  /** Absent: changes of replicated volumes, and of the records of current copies, are not checked. */
   readonly source?: ChangeSource;
   /** Present if the configuration has changed since the author read it: returns the result that they expected. */
   readonly intended?: () => Configuration | undefined;
@@ -195,7 +196,7 @@ function sizeViolations(before: Cib, after: Cib, { messageBytesMax }: AdmissionF
   ];
 }
 
-/** Changes that would start a second copy of a running service, or endanger the data of a volume. No override applies. */
+/** Changes that would start a second copy of a running service, or endanger the data of a volume or a database. No override applies. */
 function guards(
   before: Cib,
   after: Cib,
@@ -205,8 +206,14 @@ function guards(
   return [
     ...(isBesidePacemaker ? secondManager(after) : []),
     ...secondNames(before, after, now).map((finding) => ({ ...finding, code: 'resource.renamed' })),
-    ...(source === undefined ? [] : volumeViolations(before.configuration, after.configuration, source)),
+    ...(source === undefined ? [] : replicaViolations(before.configuration, after.configuration, source)),
   ];
+}
+
+/** The record of a volume that the change redefines is not worth a second error. */
+function replicaViolations(old: Configuration, next: Configuration, source: ChangeSource): readonly Violation[] {
+  const violations = volumeViolations(old, next, source);
+  return violations.length > 0 ? violations : copyRecordViolations(old, next, source.origin);
 }
 
 /** While Pacemaker manages the services of a machine, this cluster may have resources only in maintenance mode. */

@@ -1,16 +1,13 @@
 /**
- * Only the `service` commands of its own service change a replicated volume. Its definition and its record describe what is on the disks, and only
+ * Only the `service` commands of its own service change a replicated volume. Its definition describes what is on the disks, and only
  * those commands change the disks as well. No override applies, because restoring a backup always uses one.
  */
 import {
   allPrimitives,
   type Configuration,
-  isSoleCopyForced,
   type Origin,
   resourcesWithin,
   serviceOfVolume,
-  soleCopyId,
-  soleCopyOf,
   type Volume,
   volumesOf,
 } from '@systole/cib';
@@ -24,17 +21,19 @@ export interface ChangeSource {
   readonly earlier?: () => Iterable<Configuration>;
 }
 
+/** Whether a command of the volume's own service makes the change. A volume keeps its name when its service is renamed. */
+export const isOwnVolume = (configurations: readonly Configuration[], volume: Volume, origin: Origin): boolean =>
+  origin.type === 'service' &&
+  (volume.name === origin.service ||
+    configurations.some((one) => serviceOfVolume(one, volume)?.name === origin.service));
+
 export function volumeViolations(
   old: Configuration,
   next: Configuration,
   { origin, earlier = () => [] }: ChangeSource,
 ): readonly Violation[] {
-  // A volume keeps its name when its service is renamed.
-  const isOwn = (volume: Volume): boolean =>
-    origin.type === 'service' &&
-    (volume.name === origin.service ||
-      [old, next].some((one) => serviceOfVolume(one, volume)?.name === origin.service));
-  const guarded = (configuration: Configuration) => volumesOf(configuration).filter((volume) => !isOwn(volume));
+  const guarded = (configuration: Configuration) =>
+    volumesOf(configuration).filter((volume) => !isOwnVolume([old, next], volume, origin));
   const [live, wanted] = [guarded(old), guarded(next)];
   const changed = live.flatMap((volume) => {
     const successor = volumesOf(next).find(({ name }) => name === volume.name);
@@ -42,11 +41,10 @@ export function volumeViolations(
     return [...redefinition(old, volume, successor), ...separation(old, next, volume, successor)];
   });
   const added = wanted.filter(({ name }) => !volumesOf(old).some((one) => one.name === name));
-  const violations = [...changed, ...added.flatMap((volume) => revival(volume, earlier()))];
-  return violations.length > 0 ? violations : wanted.flatMap((volume) => recordChange(old, next, volume, origin));
+  return [...changed, ...added.flatMap((volume) => revival(volume, earlier()))];
 }
 
-const serviceCommand = (configuration: Configuration, volume: Volume, verb: string): string =>
+export const serviceCommand = (configuration: Configuration, volume: Volume, verb: string): string =>
   sh`systole service ${verb} ${serviceOfVolume(configuration, volume)?.name ?? volume.name}`;
 
 const deletion = (live: Configuration, volume: Volume): Violation =>
@@ -138,26 +136,6 @@ function revival(volume: Volume, earlier: Iterable<Configuration>): readonly Vio
       ['volume.restored', volume.clone],
       `this change would bring back the removed volume ${volume.name}, whose disks may no longer have the current data`,
       `leave out ${volume.clone} and its service, and add them again: ${sh`systole service add ${volume.name}`} … --data DIRECTORY --disk DEVICE`,
-    ),
-  ];
-}
-
-/**
- * The agent creates and deletes the record with `cibadmin`. It never transfers it to the other node, and never turns it into a
- * permission to promote an outdated copy.
- */
-function recordChange(live: Configuration, next: Configuration, volume: Volume, origin: Origin): readonly Violation[] {
-  const [from, to] = [soleCopyOf(live, volume), soleCopyOf(next, volume)];
-  const action = origin.type === 'cibadmin' ? origin.action : undefined;
-  const isHolderAllowed =
-    from === to || (from === undefined && action === 'create') || (to === undefined && action === 'delete');
-  if (isHolderAllowed && (isSoleCopyForced(live, volume) || !isSoleCopyForced(next, volume))) return [];
-  const id = soleCopyId(volume.name);
-  return [
-    error(
-      ['volume.record', id],
-      `this change would alter the constraint ${id}, in which the cluster records the only current copy of ${volume.name}`,
-      `${from === undefined ? 'leave it out' : 'keep it unchanged'}; to promote an outdated copy, run: ${serviceCommand(next, volume, 'promote')} NODE`,
     ),
   ];
 }

@@ -112,7 +112,9 @@ export function withAgentMarks(before: Configuration, after: Configuration, isAg
   const marked = relevant(after).map((item) => {
     const old = earlier.get(keyOf(item.kind, item.id));
     if (item.kind === 'constraint')
-      return isAgent && old === undefined && !isTemporary(item.id) ? withMarks(item, [mark]) : item;
+      return isAgent && old === undefined && !isTemporary(item.id) && !isVolumeRecord(item)
+        ? withMarks(item, [mark])
+        : item;
     const written = writtenNames(old, item);
     const names = new Set([...markedNames(item), ...written.filter((name) => /^\S+$/.test(name) && isOwn(item, name))]);
     return names.size === 0 ? item : withMarks(item, [[mark, ...names].join(' ')]);

@@ -6,9 +6,10 @@
 
 record_id=drbd-fence-by-systole-$name.record
 
-# Without a resource instance, the daemon answers from the current configuration, as it does for the handlers.
+# Only an agent may write the record, so the call needs an instance. This one is no resource, so the daemon answers from the current
+# configuration, even during a stop.
 cib() {
-	OCF_RESOURCE_INSTANCE='' cibadmin "$@" 9>&-
+	OCF_RESOURCE_INSTANCE=$record_id cibadmin "$@" 9>&-
 }
 
 # Sets `holder`, `forced`, `witness`, `alone_since` and `rule_id`. Fails if the daemon does not respond.

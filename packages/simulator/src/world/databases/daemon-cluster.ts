@@ -73,7 +73,7 @@ export function daemonCluster({ node, nodes, delay, cib, ask, isBound }: DaemonA
         user: 'root',
         isFromTool: true,
         command: 'crm_attribute',
-        origin: { type: 'other' },
+        origin: { type: 'attribute', name },
       })).ok;
     },
     announce: (announcement) => set(positionAttribute, announcement && formatAnnouncement(announcement)),
