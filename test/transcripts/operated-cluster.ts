@@ -1,5 +1,6 @@
 /** Three complete nodes in virtual time, whose n1 takes commands from the shell, the console and Pacemaker's tools. */
 import { Client, consoleRoutes, type Draft, type Plan, type RequestOutcome, routes } from '@systole/api';
+import { version } from '@systole/kernel/version';
 import { fromConfiguration } from '@systole/language/model/items';
 import { printItems } from '@systole/language/print/print';
 import { vi } from 'vitest';
@@ -28,10 +29,14 @@ export class OperatedCluster {
   readonly actions: string[] = [];
   /** What the machines report about any program. */
   surveys: readonly NodeSurvey[] | undefined;
+  /** The release that the daemons report. */
+  release = version;
   /** What the shell has printed. */
   readonly output = { out: '', error: '' };
   /** Decides whether a start fails. */
   failsToStart: (resource: string, node: string) => boolean = () => false;
+  /** Runs before each request of the shell. */
+  beforeRequest: (path: string) => Promise<void> | void = () => undefined;
   readonly #api: ReturnType<typeof createApp>;
   readonly #pages: ReturnType<typeof pagesOf>;
   readonly #listeners = new Set<() => void>();
@@ -76,6 +81,11 @@ export class OperatedCluster {
   shell(line: string, input = ''): Promise<Refusal> {
     const client = new Client({
       request: async ({ method, path, body }) => {
+        await this.beforeRequest(path);
+        if (path.startsWith(`${routes.queryMembers.path}?what=likeness`)) {
+          const parts = [{ node: 'n1', likeness: { systole: this.release } }];
+          return { status: 200, body: JSON.stringify({ parts, missing: [] }) };
+        }
         if (path === routes.surveyService.path && this.surveys !== undefined) {
           const parts = this.surveys.map(({ node, ...service }) => ({ node, service }));
           return { status: 200, body: JSON.stringify({ parts, missing: [] }) };

@@ -1,8 +1,11 @@
-/** Protects a change of a service from those that others make meanwhile. */
+/**
+ * The one rule for concurrent changes of a service or a database: a change must not replace a value that someone else has set after its
+ * author last looked. Changes of different settings are merged.
+ */
 import { type Configuration, servicesOfConfiguration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { differingKeys, withoutSecrets } from './differences.ts';
-import { type Definition, type OptionKey, withOptions } from './options.ts';
+import { comparableValue, differingKeys, withoutSecrets } from './differences.ts';
+import { type Definition, keysOf, withOptions } from './options.ts';
 import { loadService } from './stored.ts';
 
 /** What the author of a change has seen of a service. Without `definition`, the service did not exist. */
@@ -15,49 +18,47 @@ export function seenIn(configuration: Configuration, name: string): SeenService 
   return service === undefined ? {} : { definition: loadService(configuration, service).current };
 }
 
-const overtaken = (name: string, what: string): SystoleError =>
-  new SystoleError(
+/** The values that can change independently, by their name in a message. A setting that has its default is absent. */
+export type Settings = ReadonlyMap<string, string>;
+
+export const settingsOf = (definition: Definition): Settings =>
+  new Map([
+    ...keysOf(definition).flatMap((key) => (key === 'env' ? [] : [[key, comparableValue(definition, key)] as const])),
+    ...Object.entries(definition.env ?? {}).map(([name, value]) => [`the variable ${name}`, value] as const),
+  ]);
+
+/** The addresses of a database cannot be changed, and its access rules can only be added. */
+export const databaseSettings = (nodes: readonly string[], switches: Readonly<Record<string, boolean>>): Settings =>
+  new Map([
+    ...nodes.map((node) => [`the node ${node}`, 'yes'] as const),
+    ...Object.entries(switches).flatMap(([name, isOn]) => (isOn ? [[name, 'yes'] as const] : [])),
+  ]);
+
+const changed = (a: Settings, b: Settings): ReadonlySet<string> =>
+  new Set([...a.keys(), ...b.keys()].filter((name) => a.get(name) !== b.get(name)));
+
+const lostSettings = (seen: Settings, live: Settings, edited: ReadonlySet<string>): string =>
+  [...changed(seen, live).intersection(edited)].join(' and ');
+
+/**
+ * @param seen What the author has seen. Like `live`, it is undefined if the service does not exist.
+ * @param wanted What the change would make of `live`.
+ * @throws SystoleError `conflict`
+ */
+export function needNoLostChange(
+  name: string,
+  seen: Settings | undefined,
+  live: Settings | undefined,
+  wanted: Settings,
+): void {
+  const none: Settings = new Map();
+  const lost = lostSettings(seen ?? none, live ?? none, changed(live ?? none, wanted));
+  if (lost === '') return;
+  const what = live === undefined ? 'removed' : seen === undefined ? 'added' : `changed ${lost} of`;
+  throw new SystoleError(
     'conflict',
     `another command has ${what} ${name} in the meantime, so this change was not applied; review it, and apply it again`,
   );
-
-/** A whole definition would revert every change that its author has not seen. @throws SystoleError `conflict` */
-export function needUnchanged(
-  name: string,
-  { definition: seen }: SeenService,
-  { definition: live }: SeenService,
-): void {
-  const keys = differingKeys(seen ?? {}, live ?? {});
-  const isSameService = (seen === undefined) === (live === undefined);
-  if (isSameService && keys.length === 0) return;
-  const what = isSameService ? `changed ${keys.join(' and ')} of` : live === undefined ? 'removed' : 'added';
-  throw overtaken(name, what);
-}
-
-interface Edits {
-  readonly keys: readonly OptionKey[];
-  readonly variables: readonly string[];
-}
-
-const editsBetween = (a: Definition, b: Definition): Edits => ({
-  keys: differingKeys(a, b).filter((key) => key !== 'env'),
-  variables: Object.keys({ ...a.env, ...b.env }).filter((name) => a.env?.[name] !== b.env?.[name]),
-});
-
-const common = (a: Edits, b: Edits): readonly string[] => [
-  ...a.keys.filter((key) => b.keys.includes(key)),
-  ...a.variables.filter((name) => b.variables.includes(name)).map((name) => `the variable ${name}`),
-];
-
-/**
- * A command that names its options keeps all others, but must not replace a value that was set while it waited.
- *
- * @param first The definition when the command began. @param wanted What it would make of `live`.
- * @throws SystoleError `conflict`
- */
-export function needNoLaterValues(name: string, first: Definition, live: Definition, wanted: Definition): void {
-  const conflicts = common(editsBetween(first, live), editsBetween(live, wanted));
-  if (conflicts.length > 0) throw overtaken(name, `changed ${conflicts.join(' and ')} of`);
 }
 
 /**
@@ -67,14 +68,12 @@ export function needNoLaterValues(name: string, first: Definition, live: Definit
  */
 export function withEdits(live: Definition, base: Definition, edited: Definition): Definition {
   const [shown, masked] = [withoutSecrets(base), withoutSecrets(live)];
-  const { keys, variables } = editsBetween(shown, edited);
-  const conflicts = common({ keys, variables }, editsBetween(base, live));
-  if (conflicts.length > 0)
-    throw new SystoleError('conflict', `someone else has changed ${conflicts.join(' and ')} since you began editing`);
+  const lost = lostSettings(settingsOf(base), settingsOf(live), changed(settingsOf(shown), settingsOf(edited)));
+  if (lost !== '') throw new SystoleError('conflict', `someone else has changed ${lost} since you began editing`);
   const env = Object.keys({ ...masked.env, ...edited.env }).flatMap((name) => {
-    const value = (variables.includes(name) ? edited : masked).env?.[name];
+    const value = (shown.env?.[name] === edited.env?.[name] ? masked : edited).env?.[name];
     return value === undefined ? [] : [[name, value] as const];
   });
-  const merged = withOptions(masked, edited, keys);
+  const merged = withOptions(masked, edited, differingKeys(shown, edited));
   return withOptions(merged, env.length === 0 ? {} : { env: Object.fromEntries(env) }, ['env']);
 }

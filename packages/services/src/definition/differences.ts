@@ -25,16 +25,16 @@ export function wordsOf(definition: Definition, key: OptionKey): readonly string
 }
 
 /** Addresses, services and variables have no order. */
-export function isSameOption(a: Definition, b: Definition, key: OptionKey): boolean {
+export function comparableValue(definition: Definition, key: OptionKey): string {
   const { kind } = serviceOptions[key];
-  const comparable = (definition: Definition): string => {
-    const words = wordsOf(definition, key);
-    if (kind === 'address')
-      return JSON.stringify(words.map((one) => one.replace(/^[^/]+/, canonicalIp(ipOf(one)))).toSorted());
-    return JSON.stringify(kind === 'service' || kind === 'variables' ? words.toSorted() : words);
-  };
-  return comparable(a) === comparable(b);
+  const words = wordsOf(definition, key);
+  if (kind === 'address')
+    return JSON.stringify(words.map((one) => one.replace(/^[^/]+/, canonicalIp(ipOf(one)))).toSorted());
+  return JSON.stringify(kind === 'service' || kind === 'variables' ? words.toSorted() : words);
 }
+
+export const isSameOption = (a: Definition, b: Definition, key: OptionKey): boolean =>
+  comparableValue(a, key) === comparableValue(b, key);
 
 export const differingKeys = (a: Definition, b: Definition): readonly OptionKey[] =>
   optionKeys.filter((key) => !isSameOption(a, b, key));

@@ -1,7 +1,8 @@
 import { emptyCib } from '@systole/cib';
 import { expect, test } from 'vitest';
-import { needNoLaterValues, withEdits } from '../../src/definition/concurrent-edit.ts';
+import { needNoLostChange, settingsOf, withEdits } from '../../src/definition/concurrent-edit.ts';
 import { equivalentCommand } from '../../src/definition/equivalents.ts';
+import type { Definition } from '../../src/definition/options.ts';
 
 const base = { commands: ['run'], check: 'true', env: { KEY: 'first', PORT: '80' } };
 const shown = { ...base, env: { KEY: '******', PORT: '80' } };
@@ -34,11 +35,22 @@ test('the equivalent command has the programs in their start order, and no secre
   );
 });
 
+const changing = (seen: Definition | undefined, live: Definition | undefined, wanted: Definition): void =>
+  needNoLostChange('web', seen && settingsOf(seen), live && settingsOf(live), settingsOf(wanted));
+
+test('a whole definition reverts neither a later change, nor an addition or a removal', () => {
+  expect(() => changing(base, { ...base, user: 'shop' }, base)).toThrow('has changed user of web');
+  expect(() => changing(undefined, { ...base, user: 'shop' }, base)).toThrow('has added web');
+  expect(() => changing(base, undefined, base)).toThrow('has removed web');
+  expect(() => changing(undefined, base, base)).not.toThrow();
+  expect(() => changing(undefined, undefined, base)).not.toThrow();
+});
+
 test('a command that has waited replaces no value that was set meanwhile, but may change others', () => {
   const first = { check: 'a', env: { A: '1', B: '1' } };
   const live = { ...first, env: { A: '2', B: '1' } };
-  const change = (wanted: object) => () => needNoLaterValues('web', first, live, { ...live, ...wanted });
+  const change = (wanted: object) => () => changing(first, live, { ...live, ...wanted });
   expect(change({ env: { A: '3', B: '1' } })).toThrow('has changed the variable A of web');
   expect(change({ check: 'b', env: { A: '2', B: '3' } })).not.toThrow();
-  expect(() => needNoLaterValues('web', first, { ...first, check: 'b' }, { ...first, check: 'c' })).toThrow('check');
+  expect(() => changing(first, { ...first, check: 'b' }, { ...first, check: 'c' })).toThrow('check');
 });

@@ -19,7 +19,7 @@ export interface DatabaseKind {
   readonly match: (
     context: Context,
     values: SetupValues,
-    how: { readonly command: string; readonly mayInspect: boolean },
+    how: { readonly command: string; readonly mayInspect: boolean; readonly seen?: Configuration },
   ) => Promise<Match>;
   /** The values that would set it up again, unless there are none, and what they cannot express. */
   readonly export: (

@@ -1,4 +1,5 @@
 /** What `redis setup`, `mariadb setup` or an entry of a stack file asks for, and the plan that results. */
+import type { Configuration } from '@systole/cib';
 import type { Difference } from '@systole/services/definition/differences';
 import type { DatabaseKind } from '@systole/procedures/database-task';
 import type { Database } from '@systole/services/databases/definition';
@@ -17,6 +18,8 @@ export interface SetupRequest {
   readonly isDeclared: boolean;
   /** Whether a dry run inspects the servers of a new database. */
   readonly mayInspect: boolean;
+  /** What the author has seen. The default is the configuration before the command waits for its turn. */
+  readonly seen?: Configuration;
 }
 
 export interface SetupPlan {

@@ -7,6 +7,7 @@ import { awaitFreeTurn } from '@systole/procedures/driven-command';
 import { refused } from '@systole/procedures/run';
 import { clusterMembers, type Database, databasesIn, isOn } from '@systole/services/databases/definition';
 import { databaseKinds } from '@systole/services/databases/kinds';
+import { databaseSettings, needNoLostChange, type Settings } from '@systole/services/definition/concurrent-edit';
 import { assign } from '@systole/services/definition/draft-edits';
 import { databaseSetupOptions } from '../../options/database.ts';
 import { changeConfiguration, liveCib } from '../../shell/change.ts';
@@ -84,9 +85,13 @@ async function setStrict(context: Context, database: Database, isStrict: boolean
   return isStrict ? 'Strict mode is on: commits wait while there is no standby.' : 'Strict mode is off.';
 }
 
+const settingsOf = (database: Database, strict = isOn(database, 'strict')): Settings =>
+  databaseSettings(database.nodes, { strict, tls: isOn(database, 'tls') });
+
 export async function matchDatabase(context: Context, request: SetupRequest): Promise<Match> {
   const { kind, options, command, isDeclared, mayInspect } = request;
   const { isDryRun } = context.options;
+  const seen = request.seen ?? (await liveCib(context)).configuration;
   // The daemons continue a setup whose command was interrupted.
   const isAwaited = (other: Parameters<typeof isServiceProcedure>[0]): boolean =>
     other.kind === procedureKind || isServiceProcedure(other);
@@ -112,6 +117,9 @@ export async function matchDatabase(context: Context, request: SetupRequest): Pr
   const { database, removed } = plan;
   const wasStrict = isOn(database, 'strict');
   const isStrict = options.strict ?? (wasStrict && !isDeclared);
+  const earlier = databasesIn(seen, kind).find(({ name }) => name === database.name);
+  const wanted = settingsOf(database, isStrict);
+  needNoLostChange(database.name, earlier && settingsOf(earlier), existing && settingsOf(existing), wanted);
   const strictness = { option: 'strict', before: [wasStrict ? 'yes' : 'no'], after: [isStrict ? 'yes' : 'no'] };
   const differences = [...plan.differences, ...(isStrict === wasStrict || existing === undefined ? [] : [strictness])];
   if (differences.length === 0)

@@ -1,7 +1,7 @@
 /** Chooses and checks the servers of a new database, and has the daemons put them under the cluster's control. */
 import { notSetUp } from '@systole/admission/lint/postgresql';
 import type { StatusReport } from '@systole/api';
-import { type Cib, clusterOption, diff, unconditionalValues } from '@systole/cib';
+import { type Cib, type Configuration, clusterOption, diff, unconditionalValues } from '@systole/cib';
 import { plannedChanges } from '@systole/diagnostics/decision/plan';
 import { byCodeUnit, defined, listed } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
@@ -31,6 +31,8 @@ export interface SetupRequest {
   readonly isDeclared: boolean;
   /** Even a dry run inspects the servers of a new pair, which starts a stopped one for a moment. */
   readonly mayInspect?: boolean;
+  /** What the author has seen. The default is the configuration before the command waits for its turn. */
+  readonly seen?: Configuration;
 }
 
 /** @throws SystoleError if an option names a node that is no member. */

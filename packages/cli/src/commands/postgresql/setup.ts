@@ -7,6 +7,7 @@ import { readValue, withValue } from '@systole/language/model/values';
 import { awaitFreeTurn } from '@systole/procedures/driven-command';
 import { refused } from '@systole/procedures/run';
 import { changeMembers } from '@systole/services/databases/members';
+import { databaseSettings, needNoLostChange, type Settings } from '@systole/services/definition/concurrent-edit';
 import { networkAccess } from '@systole/services/postgresql/hba';
 import { postgresqlSetupOptions } from '../../options/postgresql.ts';
 import { changeConfiguration, liveCib } from '../../shell/change.ts';
@@ -84,6 +85,15 @@ function selectPair(draft: Draft, self: string, { options, isDeclared }: SetupRe
 const isStrict = ({ primitive }: Pair): boolean =>
   parseBoolean(readValue(primitive, 'parameters', 'strict_sync') ?? '') === true;
 
+/** Includes a request that waits for a synchronous standby. */
+const wantsStrict = (draft: Draft, pair: Pair): boolean =>
+  isStrict(pair) || pair.nodes.some((node) => attributeOf(draft, pair, node, 'setup-strict') !== undefined);
+
+function settingsIn(draft: Draft, name: string): Settings | undefined {
+  const pair = pairsIn(draft).find(({ clone }) => clone === name);
+  return pair && databaseSettings(pair.nodes, { strict: wantsStrict(draft, pair) });
+}
+
 /** Commits would wait until the standby has been copied, so until then the request is only recorded. */
 async function applyStrictMode(
   context: Context,
@@ -147,6 +157,7 @@ function refuseUnlessFree(cib: Cib, { server }: Pair, nodes: readonly string[]):
 export async function matchPair(context: Context, request: SetupRequest): Promise<Outcome> {
   const { options, isDeclared } = request;
   const { isDryRun } = context.options;
+  const seen = new Draft(request.seen ?? (await liveCib(context)).configuration);
   // The daemons continue a setup whose command was interrupted.
   if (!isDryRun)
     await execute(
@@ -161,7 +172,9 @@ export async function matchPair(context: Context, request: SetupRequest): Promis
   await needOneRelease(context);
   if (found === undefined) {
     if (options.ip === undefined) throw new UsageError('specify the floating IP address with --ip');
-    membersFor(cib, options);
+    const nodes = membersFor(cib, options);
+    const [name] = idsFor(options);
+    needNoLostChange(name, settingsIn(seen, name), undefined, databaseSettings(nodes, {}));
     const differences = Object.entries(options).flatMap(([option, value]) =>
       option === 'name' ? [] : { option, before: [], after: value === true ? ['yes'] : [value].flat().map(String) },
     );
@@ -192,6 +205,9 @@ export async function matchPair(context: Context, request: SetupRequest): Promis
     dataFrom: options['data-from'],
     standbys: options.standby,
   });
+  const strict = options.strict ?? (!isDeclared && wantsStrict(draft, pair));
+  const wanted = databaseSettings(members, { strict });
+  needNoLostChange(pair.clone, settingsIn(seen, pair.clone), settingsIn(draft, pair.clone), wanted);
   if (added.length > 0) refuseUnlessFree(cib, pair, added);
   if (pair.isWrapper) {
     if (added.length + removed.length > 0)
@@ -212,8 +228,6 @@ export async function matchPair(context: Context, request: SetupRequest): Promis
     primary === undefined
       ? undefined
       : await planRepairs(context, await liveCib(context), report, [pair, request, standbys]);
-  const isPending = pair.nodes.some((node) => attributeOf(draft, pair, node, 'setup-strict') !== undefined);
-  const strict = options.strict ?? (!isDeclared && (isPending || isStrict(pair)));
   const differences = [
     ...(repairs?.differences ?? []),
     ...(strict === isStrict(pair)

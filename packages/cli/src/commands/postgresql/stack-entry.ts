@@ -32,7 +32,7 @@ const withIds = ({ name, ...options }: SetupOptions): SetupOptions =>
 export const matchEntry = (
   context: Context,
   options: SetupOptions,
-  how: { readonly command: string; readonly mayInspect: boolean },
+  how: { readonly command: string; readonly mayInspect: boolean; readonly seen?: Configuration },
 ) => matchPair(context, { ...how, options: withIds(options), isDeclared: true });
 
 /** Compares the pair with the one that the options would create. */

@@ -1,6 +1,6 @@
 /** Makes a service match a whole definition, as a file has it. */
 import { type Configuration, servicesOfConfiguration } from '@systole/cib';
-import { type SeenService, needUnchanged, seenIn } from '@systole/services/definition/concurrent-edit';
+import { needNoLostChange, type SeenService, seenIn, settingsOf } from '@systole/services/definition/concurrent-edit';
 import { type Difference, differences } from '@systole/services/definition/differences';
 import { type Definition, keysOf, serviceOptions, withOptions } from '@systole/services/definition/options';
 import { newRequest, wholeRequest } from '@systole/services/definition/request';
@@ -36,7 +36,7 @@ export async function matchDefinition(
   const live = seenIn(configuration, name);
   const seen = base ?? live;
   if (live.definition === undefined) {
-    needUnchanged(name, seen, live);
+    needNoLostChange(name, seen.definition && settingsOf(seen.definition), undefined, settingsOf(definition));
     const { facts, text } = await addService(context, newRequest(name, definition), command);
     return {
       action: facts.changed ? 'added' : 'unchanged',

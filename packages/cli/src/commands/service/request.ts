@@ -35,7 +35,7 @@ const setExample = '  For example: systole service set web --check http://localh
 const source = { resolvePath: (path: string) => resolve(path), nameOf: shellName };
 
 export interface Change {
-  /** Present if the change applies only to this definition. Otherwise it names its options, and keeps all others. */
+  /** What the author has seen. The default is the service as it is when the command begins. */
   readonly seen?: SeenService;
   readonly name: string;
   /** It is called again after each wait, because the service may have changed. */

@@ -2,9 +2,11 @@
 import { type Configuration, dataNodeOf } from '@systole/cib';
 import { indented, SystoleError } from '@systole/kernel';
 import { changesOf, describeEffects, planChange, stagesOf } from '@systole/services/definition/change-plan';
-import { needNoLaterValues, needUnchanged, seenIn } from '@systole/services/definition/concurrent-edit';
+import { needNoLostChange, seenIn, settingsOf } from '@systole/services/definition/concurrent-edit';
 import { withKeptDataNode } from '@systole/services/definition/data-choice';
 import { describeDifference } from '@systole/services/definition/differences';
+import { declarationKeys } from '@systole/services/definition/effects';
+import { optionKeys, serviceOptions, withOptions } from '@systole/services/definition/options';
 import { refuseDuplicates } from '@systole/services/definition/preflight';
 import { allowingPublishedFiles, deferredChecks, filesToPublish } from '@systole/services/definition/published-files';
 import { loadService } from '@systole/services/definition/stored';
@@ -25,6 +27,9 @@ import { createFiles, savedCopies } from './versions.ts';
 import { protect } from './volume-protection.ts';
 import { grow, type Outcome, replicate } from './volume-set.ts';
 
+/** The options that the steps of a volume write. */
+const storageKeys = [...declarationKeys, ...optionKeys.filter((key) => serviceOptions[key].isRecord)];
+
 export async function set(context: Context, args: readonly string[]): Promise<void> {
   const { facts, text } = await changeService(context, readChange(args), commandLine('set', args));
   context.answer(facts, text);
@@ -41,13 +46,23 @@ export async function changeService(
   const first = loadService(configuration, existing);
   const { storage, protection, named } = requestFor(first);
   const outcomes: Outcome[] = [];
-  let expected = seen;
-  const needExpected = (live: Configuration): void => expected && needUnchanged(name, expected, seenIn(live, name));
-  // The next step expects the definition that this one leaves.
+  let expected = (seen ?? { definition: first.current }).definition;
+  const requestIn = (live: Configuration) => {
+    const service = serviceNamed(live, name);
+    const loaded = loadService(live, service);
+    const wanted = requestFor(loaded);
+    const result = settingsOf({ ...wanted.definition, ...wanted.protection });
+    needNoLostChange(name, expected && settingsOf(expected), settingsOf(loaded.current), result);
+    return { service, loaded, wanted };
+  };
+  // The next step expects what this one has changed, but nothing that others have changed meanwhile.
   const changeVolume = async (change: () => Promise<Outcome>): Promise<void> => {
-    needExpected((await context.client.cib()).configuration);
-    outcomes.push(await change());
-    expected &&= seenIn((await context.client.cib()).configuration, name);
+    requestIn((await context.client.cib()).configuration);
+    const outcome = await change();
+    outcomes.push(outcome);
+    if (!outcome.facts.changed) return;
+    const { definition = {} } = seenIn((await context.client.cib()).configuration, name);
+    expected = withOptions(expected ?? {}, definition, storageKeys);
   };
   if (storage !== undefined)
     await inTurn(context, 'service-replicate', name, () =>
@@ -67,12 +82,7 @@ export async function changeService(
   return await inTurn(context, 'service-set', name, async (): Promise<Outcome> => {
     const cib = await liveCib(context);
     if (cib.header.hasQuorum !== true) throw new SystoleError('noQuorum', '"service set" requires quorum');
-    const service = serviceNamed(cib.configuration, name);
-    const loaded = loadService(cib.configuration, service);
-    const wanted = requestFor(loaded);
-    // Another command may have made the same change.
-    if (wanted.named.size > 0) needExpected(cib.configuration);
-    if (!hasChangedVolume) needNoLaterValues(name, first.current, loaded.current, wanted.definition);
+    const { service, loaded, wanted } = requestIn(cib.configuration);
     const status = await context.client.status();
     const { nodes: activeNodes } = serviceRow(service, status);
     const asked = withKeptDataNode(wanted, dataNodeOf(cib.configuration, name) ?? activeNodes[0], status);

@@ -1,4 +1,5 @@
 /** `systole apply` and `diff` for a stack file: checks every service, and then changes them in the order of their dependencies. */
+import type { Configuration } from '@systole/cib';
 import { defined, indented, sh, SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { sharedPaths } from '@systole/services/versions/file-tree';
@@ -27,6 +28,7 @@ interface Row extends Outcome {
 
 interface Preview extends Plan {
   readonly rows: readonly Row[];
+  readonly configuration: Configuration;
 }
 
 const commandOf = ({ file }: StackFile): string => sh`apply ${file}`;
@@ -71,7 +73,8 @@ function failure(message: string, rows: readonly (Row & { readonly cause?: unkno
 async function preview(context: Context, stack: StackFile, willApply: boolean): Promise<Preview> {
   const read = readStack(stack.text, stack.file);
   if (context.copy !== undefined) throw refusal(context.copy);
-  const plan = planStack(read, runningServices((await liveCib(context)).configuration));
+  const { configuration } = await liveCib(context);
+  const plan = planStack(read, runningServices(configuration));
   const rows: Row[] = [];
   const check = async (step: Step, index: number): Promise<boolean> => {
     const { name, running } = step;
@@ -94,7 +97,7 @@ async function preview(context: Context, stack: StackFile, willApply: boolean): 
   );
   const errors = describeErrors(rows);
   if (errors.length > 0) throw failure(`the file cannot be applied; nothing was changed:${indented(errors)}`, rows);
-  return { ...plan, rows };
+  return { ...plan, rows, configuration };
 }
 
 function describeRow({ name, action, differences }: Row): string {
@@ -143,7 +146,7 @@ async function isConfirmed(context: Context, found: Preview, mayRemove: boolean)
 async function applyRows(
   context: Context,
   stack: StackFile,
-  { steps, rows: planned }: Preview,
+  { steps, rows: planned, configuration }: Preview,
 ): Promise<readonly Row[]> {
   const rows = new Map<string, Row>(
     planned.map((row) => [row.name, isChange(row) ? { ...row, result: 'skipped' } : row]),
@@ -153,7 +156,7 @@ async function applyRows(
     const row = rows.get(step.name);
     if (row === undefined || !isChange(row)) return true;
     const done = await attempt({ ...row, result: 'applied' }, () =>
-      asService(context, step.name, mode, (own) => applyStep(own, step, commandOf(stack))),
+      asService(context, step.name, mode, (own) => applyStep(own, step, commandOf(stack), configuration)),
     );
     rows.set(step.name, done);
     return done.result === 'applied';

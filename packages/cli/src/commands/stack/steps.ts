@@ -1,4 +1,5 @@
 /** Previews or applies one step of a stack file, with the same functions as the `service` and setup commands. */
+import type { Configuration } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import { type Difference, differences } from '@systole/services/definition/differences';
 import { type Definition, withOptions } from '@systole/services/definition/options';
@@ -83,12 +84,18 @@ export async function previewStep(
   };
 }
 
-export async function applyStep(context: Context, { name, entry, running }: Step, command: string): Promise<Outcome> {
+/** @param seen The configuration that was previewed. */
+export async function applyStep(
+  context: Context,
+  { name, entry, running }: Step,
+  command: string,
+  seen: Configuration,
+): Promise<Outcome> {
   if (entry !== undefined) {
     const { definition, database } = entry;
     const match = await (database === undefined
       ? matchDefinition(context, name, definition, command, defined({ definition: running?.definition }))
-      : database.kind.match(context, database.values, { command, mayInspect: true }));
+      : database.kind.match(context, database.values, { command, mayInspect: true, seen }));
     context.out(match.text);
     return match;
   }
