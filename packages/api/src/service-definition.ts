@@ -53,9 +53,11 @@ export interface ServiceMatch {
 export interface ServiceCommand extends Omit<ServiceMatchRequest, 'definition' | 'base'> {
   readonly verb: 'match' | 'deploy' | 'publish' | 'run' | 'remove';
   readonly definition?: ServiceDefinition;
-  /** `match` is refused unless the service is still like this when the command has its turn. */
+  /** What the author has seen. `match` is refused if it would revert a later change. */
   readonly seen?: { readonly definition?: ServiceDefinition };
   readonly release?: Release;
+  /** `publish` is refused unless the files still have the `digests` that its dry run has reported. */
+  readonly reviewed?: Readonly<Record<string, string>>;
 }
 
 /** What such a command has printed, when its procedure or job has started, or when it has ended. */
@@ -66,6 +68,8 @@ export interface ServiceCommandReport extends Pick<ServiceMatch, 'remarks' | 'ru
   readonly text: string;
   /** What a dry run has predicted. */
   readonly steps?: readonly PlanStep[];
+  /** Of the files that `publish` has read, by service. */
+  readonly digests?: Readonly<Record<string, string>>;
   readonly match?: Pick<ServiceMatch, 'action' | 'differences'>;
 }
 

@@ -50,6 +50,8 @@ export interface NewVersion {
   /** How its files differ from the current version. */
   readonly changes: readonly { readonly path: string; readonly change: 'added' | 'changed' | 'removed' }[];
   readonly warnings: readonly string[];
+  /** For files. Unlike the version, it is the same for the same contents, so it is as secret as they are. */
+  readonly digest?: string;
 }
 
 /** Asks which members store a version or, with `node`, asks that member for a part of its archive. */

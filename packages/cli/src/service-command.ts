@@ -12,7 +12,7 @@ import type { Definition } from '@systole/services/definition/options';
 import { deploy } from './commands/service/deploy.ts';
 import { run } from './commands/service/jobs.ts';
 import { expectedMatch, matchDefinition } from './commands/service/match.ts';
-import { publish } from './commands/service/publish.ts';
+import { publishFiles } from './commands/service/publish.ts';
 import { remove } from './commands/service/remove.ts';
 import { Context } from './shell/context.ts';
 import { expectedFailure } from './shell/failure.ts';
@@ -31,6 +31,7 @@ const {
   definition = {},
   seen,
   release,
+  reviewed,
   isDryRun = false,
   isForced = false,
   socket,
@@ -38,6 +39,7 @@ const {
 
 let text = '';
 let match: ServiceCommandReport['match'];
+let digests: ServiceCommandReport['digests'];
 const captured = {
   ...terminal,
   isInteractive: false,
@@ -52,12 +54,20 @@ const write = (line: object): void => terminal.out(`${JSON.stringify(line)}\n`);
 const report = (hasEnded: boolean, progress?: ActionProgress): void =>
   write({
     ok: true,
-    value: { hasEnded, text: text.trimEnd(), remarks: context.remarks, steps: context.steps, match, ...progress },
+    value: {
+      hasEnded,
+      text: text.trimEnd(),
+      remarks: context.remarks,
+      steps: context.steps,
+      match,
+      digests,
+      ...progress,
+    },
   });
 
 const commands: Readonly<Record<Input['verb'], () => Promise<void>>> = {
   deploy: () => deploy(context, [name, ...Object.entries(release ?? {}).map(([key, value]) => `--${key}=${value}`)]),
-  publish: () => publish(context, [name]),
+  publish: async () => void (digests = await publishFiles(context, [name], reviewed)),
   run: () => run(context, name, () => report(false)),
   remove: () => remove(context, name),
   match: async () => {

@@ -292,6 +292,27 @@ describe('a draft', () => {
     expect(body).toMatchObject({ isFulfilled: false, text: 'changed meanwhile' });
   });
 
+  test('that publishes files is applied only to the contents that were previewed', async () => {
+    const page = new Page();
+    page.rights = { may: 'configure' };
+    await page.does({ lines: ['configure primitive web ocf:systole:command params command=run'] });
+    let digests = { web: 'first' };
+    const run = vi.spyOn(page.one.backend.services, 'run').mockImplementation(() => {
+      const started = { ok: true, value: { hasEnded: true, text: '', remarks: [], digests } } as const;
+      return Promise.resolve({ started, ended: Promise.resolve(started) });
+    });
+    const published = () =>
+      run.mock.calls.flatMap(([command]) => (command.isDryRun === true ? [] : [command.reviewed]));
+    const draft = { act: 'publish', service: 'web' };
+    const preview = async () => (await page.post<Plan>(consoleRoutes.plan, draft)).body.shown;
+    const shown = await preview();
+    digests = { web: 'second' };
+    expect((await page.post(consoleRoutes.do, { draft, shown })).status).toBe(409);
+    expect(published()).toEqual([]);
+    expect((await page.post(consoleRoutes.do, { draft, shown: await preview() })).status).toBe(200);
+    expect(published()).toEqual([{ web: 'second' }]);
+  });
+
   test('that runs a service command requires full rights, and --may configure if it brings new programs', async () => {
     const page = new Page();
     const setup = [

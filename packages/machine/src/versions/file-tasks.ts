@@ -1,4 +1,5 @@
 /** Creates, installs and undoes the versions of a service's files on this machine. */
+import { hash } from 'node:crypto';
 import { readFile, realpath } from 'node:fs/promises';
 import { dirname, join, normalize, resolve } from 'node:path';
 import process from 'node:process';
@@ -99,10 +100,12 @@ export async function createFiles(state: string, request: NewFiles): Promise<New
   if (missing !== undefined)
     throw new Error(`${missing} does not exist; run the command on the node that has the files`);
   const tree = nextTree(previous ?? emptyTree, disk, read);
-  const bytes = packArchive({ files: { ...tree, parents: await readParents(roots), replacesEdits } });
+  const files = { ...tree, parents: await readParents(roots), replacesEdits };
+  const bytes = packArchive({ files });
   if (!isDryRun) await storeArchive(state, bytes);
   const changes = differencesOf(previous ?? emptyTree, tree);
-  return { version: versionOf(bytes), changes, warnings: linkWarnings(tree, changes) };
+  const digest = hash('sha256', JSON.stringify([current, files]));
+  return { version: versionOf(bytes), changes, warnings: linkWarnings(tree, changes), digest };
 }
 
 /** @throws Error if the installation could not finish. */

@@ -40,6 +40,15 @@ test('a fresh machine gets the files with their modes, links and parents', async
   expect((await findDrift(own.state, version)).drift).toEqual({ paths: [`${own.root}/keys/1`], count: 1 });
 });
 
+test('the digest of a version changes only with its files', async () => {
+  await using own = await machine();
+  const { digest } = await own.publish();
+  await own.sh('touch etc/app/conf etc');
+  expect((await own.publish()).digest).toBe(digest);
+  await own.sh('echo 2 >etc/app/conf');
+  expect((await own.publish()).digest).not.toBe(digest);
+});
+
 test('a link is neither read nor written through', async () => {
   await using own = await machine();
   const { version } = await own.publish();

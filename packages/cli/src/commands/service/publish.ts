@@ -15,8 +15,32 @@ import { inTurn } from './procedure.ts';
 import { announce } from './report.ts';
 import { createFiles, describeChanges, runRollout } from './versions.ts';
 
-/** Other services that list the same paths follow, so that they load the change, and no node gets their older copy. */
-export async function publish(context: Context, [name = '', ...given]: readonly string[]): Promise<void> {
+/** The contents of the files, by service. */
+type Digests = Readonly<Record<string, string>>;
+
+export async function publish(context: Context, args: readonly string[]): Promise<void> {
+  await publishFiles(context, args);
+}
+
+/**
+ * Other services that list the same paths follow, so that they load the change, and no node gets their older copy.
+ *
+ * @param reviewed The result of the dry run that the operator has confirmed.
+ */
+export async function publishFiles(
+  context: Context,
+  [name = '', ...given]: readonly string[],
+  reviewed?: Digests,
+): Promise<Digests> {
+  const digests: Record<string, string> = {};
+  const review = (service: string, digest = ''): void => {
+    digests[service] = digest;
+    if (reviewed !== undefined && reviewed[service] !== digest)
+      throw new SystoleError(
+        'conflict',
+        `the files of ${service} have changed since the preview, so they were not published; review them again`,
+      );
+  };
   const { configuration } = await liveCib(context);
   const { files: paths } = definitionOf(configuration, serviceNamed(configuration, name).name);
   if (paths === undefined)
@@ -24,20 +48,26 @@ export async function publish(context: Context, [name = '', ...given]: readonly 
       `${name} has no files to publish. To list them, run: ${sh`systole service set ${name}`} --files PATH`,
     );
   const read = given.length === 0 ? paths : given.map((path) => resolve(path));
-  const own = await publishOne(context, name, read);
+  const own = await publishOne(context, name, read, review);
   const others: (typeof own)[] = [];
   for (const [other, { files }] of versionsOf(configuration)) {
     if (other === name || files === undefined) continue;
     const shared = sharedPaths(read, definitionOf(configuration, other).files ?? []);
-    if (shared.length > 0) others.push(await publishOne(context, other, shared));
+    if (shared.length > 0) others.push(await publishOne(context, other, shared, review));
   }
   context.answer(
     { ...own.facts, others: others.map(({ facts }) => facts) },
     [own, ...others].map(({ text }) => text).join('\n'),
   );
+  return digests;
 }
 
-function publishOne(context: Context, name: string, read: readonly string[]) {
+function publishOne(
+  context: Context,
+  name: string,
+  read: readonly string[],
+  review: (service: string, digest?: string) => void,
+) {
   const { isForced, isDryRun } = context.options;
   return inTurn(context, 'service-publish', name, async () => {
     const [cib, status] = [await liveCib(context), await context.client.status()];
@@ -54,7 +84,8 @@ function publishOne(context: Context, name: string, read: readonly string[]) {
         `${source} does not have the current files of ${name}, so publishing its own could revert later changes. Run the command on another node, or use --force`,
       );
     const created = await createFiles(context, name, { paths, read, replacesEdits: isForced });
-    const { version, changes } = created;
+    const { version, changes, digest } = created;
+    review(name, digest);
     if (changes.length === 0 && !isForced)
       return {
         facts: { service: name, changed: false, version: current, changes },

@@ -17,6 +17,8 @@ import type {
   OutcomeRequest,
   Plan,
   ResourceRow,
+  ServiceCommand,
+  ServiceCommandReport,
   ServiceDraft,
   StatusReport,
 } from '@systole/api';
@@ -29,6 +31,7 @@ import { defined, ok } from '@systole/kernel';
 import { cleanUpTargets } from '@systole/language/edits/clean-up';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import type { NodeRequest } from '@systole/node';
+import type { CommandAnswer } from '../../host/answers/service-commands.ts';
 import type { Backend } from './backend.ts';
 import type { CallerAccess } from './caller-access.ts';
 import { followRequest, snapshotFor } from './follow-request.ts';
@@ -205,8 +208,12 @@ export class DraftActions {
     const { shown } = confirmed;
     const refusal = refusalOfCommand(draft, access, permissions);
     if (refusal !== undefined) return refusal;
-    const { command, sameness } = prepareCommand(this.#backend, draft);
-    const message = this.#whyOutdated(confirmed, sameness);
+    const prepared = prepareCommand(this.#backend, draft);
+    // Only a dry run can tell whether the files are still those of the preview.
+    const dryRun = draft.act === 'publish' ? await this.#dryRun(prepared.command, access) : undefined;
+    if (dryRun?.ok === false) return dryRun;
+    const command = { ...prepared.command, ...defined({ reviewed: dryRun?.value.digests }) };
+    const message = this.#whyOutdated(confirmed, withFiles(prepared.sameness, dryRun?.value));
     if (message !== undefined) {
       const planned = await this.#planCommand(draft, access, permissions);
       return planned.ok ? { ok: false, code: 'conflict', message, details: { plan: planned.plan } } : planned;
@@ -296,6 +303,10 @@ export class DraftActions {
     ]);
   }
 
+  async #dryRun(command: ServiceCommand, { caller }: CallerAccess): Promise<CommandAnswer> {
+    return (await this.#backend.services.run({ ...command, isDryRun: true }, caller.user)).started;
+  }
+
   async #planCommand(
     draft: ServiceDraft,
     access: CallerAccess,
@@ -305,7 +316,7 @@ export class DraftActions {
     if (refusal !== undefined) return refusal;
     const { cib } = this.#backend.node;
     const { command, sameness, plan } = prepareCommand(this.#backend, draft);
-    const { started } = await this.#backend.services.run({ ...command, isDryRun: true }, access.caller.user);
+    const started = await this.#dryRun(command, access);
     if (!started.ok) return started;
     return {
       ok: true,
@@ -314,7 +325,7 @@ export class DraftActions {
         steps: started.value.steps ?? [],
         findings: started.value.remarks.map((remark) => warning(withoutLevel(remark))),
         dryRun: started.value.text,
-        shown: this.#show(sameness, plan.command, cib),
+        shown: this.#show(withFiles(sameness, started.value), plan.command, cib),
       },
     };
   }
@@ -410,6 +421,9 @@ export class DraftActions {
     return { type: 'cleanUp', resource, ...(node === undefined ? {} : { node }) };
   }
 }
+
+const withFiles = (sameness: string, dryRun: ServiceCommandReport | undefined): string =>
+  JSON.stringify([sameness, dryRun?.digests]);
 
 const keyOf = (shown: string, { caller }: CallerAccess): string => `${caller.user} ${shown}`;
 
