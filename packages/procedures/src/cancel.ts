@@ -1,6 +1,6 @@
 /** `cluster cancel`: undoes what can be undone of a procedure, and releases its turn. */
 import { diff, type Procedure } from '@systole/cib';
-import { cancelDriven, control } from './driven-command.ts';
+import { abandonUnlessProgressing, cancelDriven } from './driven-command.ts';
 import { isDriven } from './driven-record.ts';
 import { call, type Steps } from './host.ts';
 import { released } from './record.ts';
@@ -12,7 +12,7 @@ export function* cancel(run: Run, procedure: Procedure): Steps<readonly string[]
   yield* run.begin(procedure);
   if (isDriven(procedure)) {
     if (procedure.data?.['remains'] === undefined) return yield* cancelDriven(run, procedure);
-    yield* control(procedure.runId, 'abandon');
+    yield* abandonUnlessProgressing(run, procedure);
     return rollbackNotes(procedure);
   }
   return yield* retrying(function* () {

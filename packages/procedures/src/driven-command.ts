@@ -113,6 +113,17 @@ export function* cancelDriven(run: Run, procedure: Procedure): Steps<readonly st
   return warnings.length === 0 ? ['All its changes were rolled back.'] : warnings.map((text) => `warning: ${text}`);
 }
 
+/** After the point of no return, finishing leaves less to repair than abandoning. */
+export function* abandonUnlessProgressing(run: Run, procedure: Procedure): Steps {
+  const seen = yield* run.observe();
+  const isStuck = procedure.failure !== undefined || isOverdue(seen, procedure) || !isOnline(seen, procedure.node);
+  if (!isStuck && !run.options.isForced)
+    throw refused(
+      `${describeProcedure(procedure)} can no longer be rolled back, and is ${procedure.step}. Wait for it to finish, or abandon it with: systole --force cluster cancel`,
+    );
+  yield* control(procedure.runId, 'abandon');
+}
+
 function* abandon({ runId, step, node }: Procedure): Steps<readonly string[]> {
   yield* control(runId, 'abandon');
   return [`It was abandoned while ${step}, and its changes on ${node} were not rolled back.`];

@@ -62,7 +62,7 @@ export const memberCommands: readonly Command[] = [
       'services run concurrently; if several are in progress, specify the service. ' +
       '"systole status" shows them. Cancelling a procedure restores the standby state and the votes of its node where possible, ' +
       'and lets the next one start. To resume a procedure instead, repeat its command. ' +
-      'With --force, a procedure is abandoned if it has failed, or when its rollback times out or needs an offline node.',
+      'With --force, a procedure is abandoned if it has failed or can no longer be rolled back, or when its rollback times out or needs an offline node.',
     arguments: [optional('SERVICE', 'resource')],
     run: async (context, [service]) => (await members()).cancel(context, service),
   },
