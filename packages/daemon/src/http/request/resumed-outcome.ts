@@ -58,7 +58,9 @@ export function describeSuccess(
   { command, service }: Pick<ProcedureOutcome, 'command' | 'service'>,
   { versions = [] }: Pick<StatusReport, 'versions'>,
 ): string {
-  const installed = versions.filter((one) => one.service === service && one.version === one.current);
+  const installed = versions.filter(
+    (one) => one.service === service && one.current !== undefined && one.version === one.current,
+  );
   const lines = [...Map.groupBy(installed, ({ kind, current }) => `The ${kind} version ${current}`)].map(
     ([version, rows]) =>
       `${version} is installed on ${rows

@@ -30,6 +30,7 @@ test('a deploy that another node reports names the version and the nodes', () =>
     { ...row, node: 'n2' },
     { ...row, node: 'n1' },
     { ...row, node: 'n3', version: 'a' },
+    { service: 'web', kind: 'files', node: 'n3', state: 'failed' } as const,
   ];
   expect(describeSuccess({ command: 'service deploy web', service: 'web' }, { versions })).toBe(
     '"service deploy web" has succeeded.\nThe release version b is installed on n1, n2.',
