@@ -171,3 +171,6 @@ export function serviceRemark({ reason, clients }: Pick<ServiceRow, 'reason' | '
   if (state === 'unverified') return 'client access not verified';
   return unverifiedPorts === undefined ? undefined : `client access verified only on ${verifiedPorts.join(', ')}`;
 }
+
+/** Whether a procedure of this kind is a `service deploy`, with or without `--run`. */
+export const isDeployKind = (kind: string): boolean => kind === 'deploy' || kind === 'service-release';

@@ -1,5 +1,6 @@
 /** Warns of the deploys that have failed while no command was watching them. */
 import type { StatusReport } from '@systole/api';
+import { isDeployKind } from '@systole/api/service-rows';
 import { type Cib, proceduresIn, serviceOf } from '@systole/cib';
 import { printable, sh } from '@systole/kernel';
 
@@ -9,7 +10,7 @@ const shownForS = 24 * 3600;
 /** `now` is Unix time in milliseconds. */
 export const failedDeploys = ({ status, configuration }: Cib, now: number): StatusReport['messages'] =>
   (status.outcomes ?? []).flatMap(({ kind, service = '', result, cause = '', endedAt, isUnreported }) => {
-    const hasFailed = ['deploy', 'service-release'].includes(kind) && (result === 'failed' || result === 'rolledBack');
+    const hasFailed = isDeployKind(kind) && (result === 'failed' || result === 'rolledBack');
     if (!hasFailed || isUnreported !== true || now / 1000 - endedAt > shownForS) return [];
     if (!configuration.resources.some(({ id }) => id === service)) return [];
     if (proceduresIn(status).some((one) => serviceOf(one) === service)) return [];

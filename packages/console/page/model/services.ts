@@ -1,7 +1,7 @@
 /** How the console presents services. Their states come from the daemon. */
 import type { JobRow, ServiceInstance, ServiceRow } from '@systole/api';
 import type { ConsoleStatus } from '@systole/api/console';
-import { serviceStates } from '@systole/api/service-rows';
+import { isDeployKind, serviceStates } from '@systole/api/service-rows';
 import { timeOf } from '../format.ts';
 import type { Tone } from './states.ts';
 
@@ -120,7 +120,7 @@ export function commandsOf(status: ConsoleStatus): readonly CommandRow[] {
           at: endedAt * 1000,
           tone,
           text,
-          isFailedDeploy: ['deploy', 'service-release'].includes(kind) && tone === 'error',
+          isFailedDeploy: isDeployKind(kind) && tone === 'error',
         },
       ];
     },

@@ -1,4 +1,5 @@
 /** What the procedure of a service touches, which decides with which others it must take turns. */
+import { isDeployKind } from '@systole/api/service-rows';
 import {
   allPrimitives,
   applyChange,
@@ -50,7 +51,7 @@ export function claimScope(
 
 /** Undefined for a procedure that works on the disks or files of nodes. */
 export function changesOf({ kind, input }: Pick<DrivenClaim, 'kind' | 'input'>): readonly Change[] | undefined {
-  if (['deploy', 'service-publish', 'service-release'].includes(kind)) return [];
+  if (isDeployKind(kind) || kind === 'service-publish') return [];
   if (kind === 'service-add') return [(input as ServiceAddition).change];
   if (kind === 'service-remove') return [(input as ServiceRemoval).stop];
   if (kind !== 'service-set') return undefined;

@@ -2,7 +2,7 @@
  * `systole restore`. On a machine that is not a node, it writes the settings, keys and secrets. On a running node, it
  * restores the cluster configuration. These are separate steps, so that no service starts before its data is back.
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { restoredNote } from '@systole/api';
@@ -18,6 +18,7 @@ import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { nodeFilePath } from '../../shell/node-file.ts';
 import { secretsDirectory } from '../../host/secret-files.ts';
+import { hasEarlierState } from '../../host/state-directory.ts';
 import { present } from '../../host/time-zone.ts';
 import { checkNodeFile } from '../cluster/check-node-file.ts';
 import { remainingSteps } from '../cluster/cluster-settings.ts';
@@ -126,7 +127,7 @@ function restoreMachine(context: Context, backup: Backup, path: string, given: M
   const settings = isTest ? testSettings(adapted, backup.cluster) : adapted;
   const written = parse(settings) as WrittenSettings;
   const state = resolve(directory, written.state ?? '/var/lib/systole');
-  if (existsSync(state) && readdirSync(state).some((name) => name !== 'lost+found'))
+  if (hasEarlierState(state))
     throw new SystoleError(
       'refused',
       `${state} holds the state of an earlier node; stop its daemon and move the directory aside first`,

@@ -1,8 +1,9 @@
 /** Starts a new node for the first time, and removes every trace of it if that fails. */
 import { existsSync, readdirSync, rmSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import process from 'node:process';
 import { SystoleError } from '@systole/kernel';
+import { hasEarlierState } from '../../host/state-directory.ts';
 import { type Context, DEFAULT_CONFIG } from '../../shell/context.ts';
 import { expectedFailure, UsageError } from '../../shell/failure.ts';
 import { interrupt, onInterrupt } from '../../shell/interrupt.ts';
@@ -40,7 +41,7 @@ export function checkStartable(context: Context, values: NodeValues): void {
       'refused',
       'systemd is not running, so the daemon cannot be started; set up the node without starting it, with systole cluster init or a token from systole cluster token',
     );
-  if (entriesOf(stateDirectory).some((path) => basename(path) !== 'lost+found'))
+  if (hasEarlierState(stateDirectory))
     throw new SystoleError(
       'refused',
       `${stateDirectory} contains the state of an earlier cluster; move it aside: mv ${stateDirectory} ${stateDirectory}.old`,
