@@ -63,6 +63,7 @@ type Report = Pick<
   | 'impairedStandbys'
   | 'reachability'
   | 'jobs'
+  | 'versions'
   | 'procedure'
   | 'concurrent'
   | 'troubles'
@@ -169,6 +170,7 @@ export function serviceRows(
           ...damaged.flatMap(({ resource, node }) =>
             service.ids.includes(resource) ? `data files are missing on ${node}` : [],
           ),
+          ...unfitInstances(service.name, active, report),
           ...(report.jobs ?? []).flatMap((job) => (job.service === service.name ? (job.problem?.text ?? []) : [])),
           ...(expectsReplica && programs.some(isLonePrimary) ? ['no redundancy (no replica is running)'] : []),
           ...about(volume ? [volume] : []).degraded.map(({ reason }) => reason),
@@ -232,6 +234,17 @@ const missingOn = (
   impaired !== undefined && (isSteady(report) || impaired.waitsFor.length > 0)
     ? impaired.missing.filter((node) => !instances.some((one) => one.node === node))
     : [];
+
+/** A node whose update has failed runs the service as a last resort, with the version that it has. */
+const unfitInstances = (
+  name: string,
+  active: readonly ServiceInstance[],
+  { versions = [] }: Report,
+): readonly string[] =>
+  versions
+    .filter(({ service, state, isChanging }) => service === name && state === 'failed' && isChanging !== true)
+    .filter(({ node }) => active.some((one) => one.node === node))
+    .map(({ node, kind }) => `running on ${node} without the current ${kind}`);
 
 /** The copies of a service's volume that could not take over. */
 const lostRedundancy = ({ volume }: ServiceParts, primitive: Primitive | undefined): readonly string[] =>

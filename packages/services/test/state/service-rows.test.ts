@@ -152,6 +152,17 @@ test('a database whose primary runs alone is degraded', () => {
   });
 });
 
+test('a service that runs on a node whose update has failed is degraded', () => {
+  const unfit = (node: string) => ({
+    versions: [{ service: 'wiki', kind: 'release', node, state: 'failed', version: 'a', current: 'b' } as const],
+  });
+  expect(serviceIn(shop, 'wiki', unfit('n2'))).toMatchObject({ state: 'healthy' });
+  expect(serviceIn(shop, 'wiki', unfit('n1'))).toMatchObject({
+    state: 'degraded',
+    reason: 'running on n1 without the current release',
+  });
+});
+
 test('an address that has left a dead node is on its new node only, even before fencing', () => {
   const started = inject(withLost('n1'), { results: ['shop-ip_start_0@n2=0'] }, present.now);
   if (!started.ok) throw new Error(started.error.join());
