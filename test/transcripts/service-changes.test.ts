@@ -360,6 +360,22 @@ describe('a service that runs on one node at a time', () => {
     expect(cluster.where('web-server')).toHaveLength(1);
   });
 
+  test('keeps a change of its failover while it is down', () => {
+    const cluster = clusterWith('db --command a --fast-failover 2s');
+    cluster.conduct = ({ action, subject }) => (action !== 'stop' && subject === 'db-server' ? { code: 1 } : {});
+    expect(set(cluster.run(100_000), 'db --unset fast-failover').cause).toBeUndefined();
+  });
+
+  test('is retried only on the node of its local data if one of several programs fails', () => {
+    const cluster = clusterWith('db --command a --command b --ip 10.0.0.100 --local-data --data-from n2');
+    const { conduct } = cluster;
+    cluster.conduct = (call) =>
+      call.action !== 'stop' && call.values['OCF_RESKEY_command'] === 'b' ? { code: 1 } : conduct(call);
+    const starts = cluster.run(300_000).callsOf('start');
+    expect(starts.length).toBeGreaterThan(4);
+    expect(new Set(starts.map(({ node }) => node))).toEqual(new Set(['n2']));
+  });
+
   test('stops only the program that it loses', () => {
     expect(set(clusterWith('db --command a --command b'), 'db --command a').actions).toEqual(['stop db-server n1']);
   });

@@ -19,16 +19,17 @@ import { stateOf } from '@systole/procedures/services';
 import { crashDetectionMs, operationTimeouts, serviceNamed } from '../parts.ts';
 import { fitted } from '../recipes/fitted.ts';
 import { planRoll } from '../steps/begin-deploy.ts';
+import { copiesOf } from '../steps/copies.ts';
 import { endpointsOf } from '../steps/reachability.ts';
 import type { Startup } from '../steps/health.ts';
 import { needManaged, restartOrder } from '../steps/restart-order.ts';
 import type { ServiceChange } from '../steps/steps.ts';
 import { withChangedService } from './apply.ts';
-import { type Difference, differences } from './differences.ts';
+import { type Difference, differences, differingKeys } from './differences.ts';
 import { assign, changeMembers, edited, freeId, putPrimitive } from './draft-edits.ts';
 import { refuseIneffectiveOptions } from './ineffective-options.ts';
 import { layoutOf } from './layout.ts';
-import { type Definition, withOptions } from './options.ts';
+import { type Definition, serviceOptions, withOptions } from './options.ts';
 import type { SurveyedProgram } from './preflight.ts';
 import { isSameIp, isSameProgram, programsOf, targetOf } from './programs.ts';
 import type { ServiceRequest } from './request.ts';
@@ -157,7 +158,14 @@ export function planChange(
   const finish = interim === final ? {} : { finish: between(interim, final) };
   const nodes = restartOrder(state, service);
   const isActive = rows.some((row) => row.nodes.length > 0) || (service.servers.length > 0 && nodes.length > 0);
-  if (!isActive || rows.some(({ flags }) => flags.includes('disabled'))) return { ...common, ...finish };
+  const keys = differingKeys(previous, definition);
+  // The service would be down with or without such a change, so its state is no reason for a rollback.
+  const isUntestable =
+    keys.length > 0 &&
+    keys.every((key) => serviceOptions[key].isFailoverOnly) &&
+    !copiesOf(state, service).some(({ isServing, isAvailable }) => isServing && isAvailable);
+  if (!isActive || isUntestable || rows.some(({ flags }) => flags.includes('disabled')))
+    return { ...common, ...finish };
 
   const [old, wanted] = [endpointsOf(before, name), endpointsOf(final, name)];
   // The check may move to a private port.

@@ -49,6 +49,8 @@ export interface ServiceOption {
   readonly contradicts?: readonly string[];
   /** A change restarts the programs, or only those that are commands. */
   readonly restarts?: true | 'commands';
+  /** It affects only a failover, so a start cannot test it. */
+  readonly isFailoverOnly?: true;
   /** Why the option cannot be removed from a service, as an instruction. */
   readonly insteadOfUnset?: string;
 }
@@ -163,6 +165,7 @@ const table = {
     kind: 'duration',
     value: 'DELAY',
     minimumMs: 500,
+    isFailoverOnly: true,
     help: 'with a replicated volume: kill the service on a node that is paused or cut off for this long (at least 500ms), and fail over without waiting for fencing',
   },
   'local-data': {
