@@ -57,3 +57,12 @@ test('a move that fails reports its own cause, and no other service', async () =
   await printed(cluster, '--wait service stop jobs');
   expect(await cluster.shell('service move jobs n1')).toMatch(/service explain jobs.*stopped on request/s);
 });
+
+test('an export that must inspect PostgreSQL asks for the upgrade to be finished', async () => {
+  const cluster = await clusterWith(
+    'primitive pgsql ocf:systole:pgsql params node_list="n1 n2" master_ip=10.0.0.9 config=/etc/postgresql/15/main/postgresql.conf',
+    'clone database pgsql meta promotable=true target-role=Stopped',
+  );
+  cluster.release = '0.1.0';
+  expect(await cluster.shell('export')).toContain('the daemons still run 0.1.0; finish the upgrade first');
+});

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import type { PostgresqlSurveyRequest } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
+import { version } from '@systole/kernel/version';
 import { refused } from '@systole/procedures/run';
 import type { PostgresqlAnswers, Verdict } from '@systole/procedures/task';
 import type { Context } from '../../shell/context.ts';
@@ -49,13 +50,17 @@ export async function askServer<Asked extends Question>(
   return reply.answer;
 }
 
-/** Any member may have to continue the procedure. */
+/** Every member must understand this shell's questions, and may have to continue its procedure. */
 export async function needOneRelease(context: Context): Promise<void> {
   const { parts } = await context.client.gather('likeness');
-  if (new Set(parts.map(({ likeness }) => likeness?.['systole'])).size > 1)
+  const releases = new Set(parts.map(({ likeness }) => likeness?.['systole']));
+  if (releases.size > 1)
     throw refused(
       'the members run different releases of Systole; finish the upgrade first (see "systole cluster diff")',
     );
+  const [running = version] = releases;
+  if (running !== version)
+    throw refused(`Systole ${version} is installed, but the daemons still run ${running}; finish the upgrade first`);
 }
 
 /** An older agent on another node would ignore a new parameter. */

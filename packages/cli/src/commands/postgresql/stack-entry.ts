@@ -10,7 +10,7 @@ import { admittedNetworks, hasOwnRules } from '@systole/services/postgresql/hba'
 import type { Context } from '../../shell/context.ts';
 import { addressOf } from './fixed-options.ts';
 import { memberOf, othersOf, type Pair, pairsIn } from './pair.ts';
-import { askServers } from './preflight.ts';
+import { askServers, needOneRelease } from './preflight.ts';
 import { idsFor, type SetupOptions, withNewPair } from './resources.ts';
 import { matchPair, networksProblem } from './setup.ts';
 
@@ -103,6 +103,7 @@ export async function exportPair(context: Context, configuration: Configuration,
   if (pair.isWrapper) return { omissions: ['it has the parameter rep_mode; run "systole postgresql setup" first'] };
   if (!/^\d+\/[^/]+$/.test(cluster)) return { omissions: ["its server does not use Debian's layout"] };
   const { resource, parameters } = memberOf(pair);
+  await needOneRelease(context);
   const replies = await askServers(context, 'member', { resource, parameters, nodes });
   const answers = replies.flatMap(({ answer }) => answer ?? []);
   const { hba } = answers.find(({ primary }) => primary !== undefined) ?? answers[0] ?? {};
