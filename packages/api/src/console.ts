@@ -92,6 +92,7 @@ export interface KnownHello {
   readonly node: string;
   readonly release: string;
   readonly user: string;
+  /** The node's `console.may`, or `look` if the user's roles have no write permission. */
   readonly may: ConsoleCeiling;
   /** Whether the session allows changes and the user has authenticated recently enough. */
   readonly mayDo: boolean;

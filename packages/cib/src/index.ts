@@ -4,7 +4,7 @@
  * everything else and most programs do not need them.
  */
 export { type AccessRequest, checkAccess, isAclEnabled, refusalText } from './acl/check-access.ts';
-export type { AclUser } from './acl/rights.ts';
+export { type AclUser, hasWritePermission } from './acl/rights.ts';
 export { readableCib } from './acl/view.ts';
 export {
   applyChange,

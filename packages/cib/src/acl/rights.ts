@@ -39,6 +39,9 @@ export function rolesOf({ targets, groups }: Acls, user: AclUser): ReadonlySet<s
 export const permissionsOf = ({ roles }: Acls, held: ReadonlySet<string>): readonly AclPermission[] =>
   roles.filter(({ id }) => held.has(id)).flatMap(({ permissions }) => permissions);
 
+export const hasWritePermission = (acls: Acls, user: AclUser): boolean =>
+  permissionsOf(acls, rolesOf(acls, user)).some(({ kind }) => kind === 'write');
+
 /** Computes the access to every element of a document. */
 export function rightsIn(root: Output, permissions: readonly AclPermission[]): ReadonlyMap<Output, Rights> {
   const marks = new Map<Output, Set<AclPermission['kind']>>();

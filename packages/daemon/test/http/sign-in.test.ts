@@ -249,6 +249,15 @@ test('the page learns whether the roles allow service commands', async () => {
   expect(await known(await signedIn())).not.toHaveProperty('isRestricted');
 });
 
+test('the page is read-only for a user whose roles allow no change', async () => {
+  await withRoles();
+  const lines = ['configure role viewer read cib', 'configure acl_target dave viewer'];
+  expect(await does(await signedIn(), lines)).toBe(200);
+  one.bound.add('dave');
+  expect(await known(await signedIn('dave'))).toMatchObject({ may: 'look' });
+  expect(await known(await signedIn('carol'))).toMatchObject({ may: 'configure' });
+});
+
 test('a role for one resource may operate it, but not change what it runs', async () => {
   await withRoles();
   await does(await signedIn(), ['configure role editor read cib write ref:web', 'configure acl_target dave editor']);

@@ -9,6 +9,7 @@ import {
   applyChange,
   type Change,
   checkAccess,
+  hasWritePermission,
   type Cib,
   type JobRun,
   clusterStopAttribute,
@@ -59,6 +60,11 @@ export class CallerAccess {
   /** Whether the caller may change the whole CIB, and therefore see all its secrets. */
   get writesAll(): boolean {
     return this.whyNot({ type: 'all', right: 'write', what: 'write all' }) === undefined;
+  }
+
+  /** Whether the caller's roles have any write permission. */
+  get writesAnything(): boolean {
+    return !this.isBound || hasWritePermission(this.#backend.node.cib.configuration.acls, this.caller);
   }
 
   /** The CIB, filtered by the caller's permissions. */

@@ -137,7 +137,7 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
   async function known(token: SessionToken): Promise<KnownHello> {
     const { user, isPrivileged } = token;
     const groups = await currentGroups(token, false);
-    const writesAll = groups.ok && new CallerAccess(backend, { user, groups: groups.value, isPrivileged }).writesAll;
+    const access = groups.ok ? new CallerAccess(backend, { user, groups: groups.value, isPrivileged }) : undefined;
     const end = signIn.doUntil(token);
     const may = facts.may();
     return {
@@ -145,9 +145,9 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
       node: backend.node.self,
       release: facts.release,
       user,
-      may,
+      may: access?.writesAnything === false ? 'look' : may,
       ...(token.mayDo ? {} : { isReadOnly: true }),
-      ...(writesAll ? {} : { isRestricted: true }),
+      ...(access?.writesAll === true ? {} : { isRestricted: true }),
       mayDo: end !== undefined && may !== 'look',
       ...(end === undefined ? {} : { doUntil: end }),
       nodes: backend.network.consoles(),
