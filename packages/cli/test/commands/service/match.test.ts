@@ -31,7 +31,7 @@ function contextWith(first: Configuration, later: Configuration): Context {
 }
 
 test.for([
-  ['env', '--env KEY=theirs --check true'],
+  ['the variable KEY', '--env KEY=theirs --check true'],
   ['check', '--env KEY=first --check false'],
 ] as const)('it does not revert a change of %s that was made while it waited', async ([option, options]) => {
   await expect(matchDefinition(contextWith(before, shop(options)), 'shop', wanted, 'apply')).rejects.toMatchObject({
