@@ -5,6 +5,6 @@
   roles:
     - role: systole
       systole_cluster_name: web
-      systole_package: ../../dist/systole_0.8.0_amd64.deb
+      systole_package: ../../dist/systole_0.9.0_amd64.deb
       systole_configuration: "{{ lookup('template', 'cluster.crm.j2') }}"
       systole_stack: "{{ lookup('file', 'stack.yaml') }}"
