@@ -81,8 +81,9 @@ test.for(releasesSince('0.7.0'))(
 );
 
 describe.for(releasesSince('0.7.0'))('the procedures of %s', (version) => {
+  const hasOneSetup = releasesSince('0.9.0').includes(version);
   test.for([
-    ['database', ['postgresql-primary', 'postgresql-standby']],
+    ['database', hasOneSetup ? ['postgresql-primary'] : ['postgresql-primary', 'postgresql-standby']],
     ['volume', ['service-replicate']],
   ] as const)(
     'that set up a %s continue with the same step, wherever they were interrupted',
