@@ -1,12 +1,13 @@
 /**
  * Measures data loss and downtime for a database client across repeated failovers: `npm run bench -- databases [--only
- * pgsql,pgsql-standbys,patroni,repmgr,paf,mariadb,galera,mariadb-disk,redis,sentinel,sentinel-tuned] [--release COMMIT,…]
- * [--faults power,killed,switchover,hang,isolation,slow] [--rounds 3] [--steps] [--commits]`, as root.
+ * pgsql,pgsql-standbys,pgsql-pacemaker,patroni,repmgr,paf,mariadb,mariadb-pacemaker,galera,mariadb-disk,redis,sentinel,sentinel-tuned]
+ * [--release COMMIT,…] [--faults power,killed,switchover,hang,isolation,slow] [--rounds 3] [--steps] [--commits]`, as root.
  *
  * Real servers run in namespaces, configured as in `examples/`. A client inserts rows and records which were
  * acknowledged. Each round cuts the primary's power, kills its server, performs a switchover and freezes it. After each
  * fault, the acknowledged rows are compared with the stored ones. The outage is the longest gap between two
  * acknowledgements. For `pgsql` and `patroni`, redundancy is back when the primary has a synchronous standby again.
+ * The contenders under Pacemaker meet only the power cut.
  * `isolation` and `slow` measure how much Redis and MariaDB can lose: the first cuts the primary off from the other nodes, and the second
  * stalls its replication before a power cut.
  * `--release` adds `pgsql` from earlier commits. They and its peers take turns with it, so all see the same host load.
@@ -24,6 +25,8 @@ import type { Contender } from './databases/contender.ts';
 import type { Fault } from './databases/database.ts';
 import { galera } from './databases/galera.ts';
 import { mariadb } from './databases/mariadb-on-disk.ts';
+import { pacemakerMariadb } from './databases/pacemaker-mariadb.ts';
+import { pacemakerPostgresql } from './databases/pacemaker-postgresql.ts';
 import { paf } from './databases/paf.ts';
 import { hasPatroni, patroni } from './databases/patroni.ts';
 import { published } from './databases/postgresql-published.ts';
@@ -39,8 +42,10 @@ const peers = { ...(hasPatroni ? { patroni } : {}), ...(hasRepmgr ? { repmgr } :
 const contenders: Readonly<Record<string, Open>> = {
   pgsql: () => published(),
   'pgsql-standbys': () => published(undefined, postgresqlStandbys),
+  'pgsql-pacemaker': pacemakerPostgresql,
   paf: (work) => paf(work).then(underSystole),
   mariadb: (work, countsCommits) => replicated('mariadb', work, countsCommits),
+  'mariadb-pacemaker': pacemakerMariadb,
   'mariadb-disk': (work) => mariadb(work).then(underSystole),
   galera: (work) => galera(work).then(underSystole),
   redis: (work, countsCommits) => replicated('redis', work, countsCommits),
@@ -89,7 +94,7 @@ export async function run(args: readonly string[]): Promise<void> {
   const groups = Map.groupBy([...chosen(contenders, values.only), ...releases], ([name]) =>
     name.startsWith('pgsql') || name in peers
       ? 'pgsql'
-      : name.replace(/^sentinel.*/u, 'redis').replace('galera', 'mariadb'),
+      : name.replace(/^sentinel.*/u, 'redis').replace(/^(?:galera|mariadb-pacemaker)$/u, 'mariadb'),
   );
   for (const group of groups.values()) {
     try {

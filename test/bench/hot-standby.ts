@@ -1,43 +1,38 @@
 /**
- * Measures the tutorial's cluster beside keepalived, on three machines with systemd and nginx. A client opens 100
- * connections a second, and a request fails after 250 ms. nginx takes 60 s to start in the case `killed`.
+ * Measures the tutorial's cluster beside keepalived and Pacemaker, on three machines with systemd and nginx. A client opens 100
+ * connections a second, and a request fails after 250 ms. nginx takes 60 s to start in the case `killed`. Pacemaker takes part only
+ * in the power cuts.
  *
  *   npm run bench -- hot-standby [--trials N] [--only power,power-fast,move,deploy,bad-deploy,killed]
- *     [--release COMMIT,…] [--steps]
+ *     [--contenders systole,keepalived,pacemaker] [--release COMMIT,…] [--steps]
  *
  * `--release` adds earlier commits. The contenders take turns, so all see the same host load. `--steps` prints the
  * machines' journals and the failed requests of each trial.
  *
- * Requires root, nginx and keepalived.
+ * Requires root, nginx and the selected peers.
  */
 import os from 'node:os';
 import { parseArgs } from 'node:util';
 import { sleep, until } from '../lab/command.ts';
 import { chosen, positiveInteger, sideBySide } from '../lab/figures.ts';
 import { openInstalledMachines } from '../lab/installed-machines.ts';
-import { missingKeepalived } from '../lab/keepalived-pair.ts';
 import { longestOutage } from '../lab/outage.ts';
 import type { Answer } from '../lab/probe.ts';
-import { processesOfMachine, sendSignal } from '../lab/processes.ts';
 import { buildVersion, type Version } from '../support/build.ts';
-import { keepalived, type Manager, Site, systole } from './hot-standby/managers.ts';
+import { keepalived, type Manager, type OperatedManager, pacemaker, Site, systole } from './hot-standby/managers.ts';
 
-interface Case {
+interface Case<M> {
   readonly title: string;
   /** Whether the figure is the number of failed requests, instead of the outage. */
   readonly countsRequests?: true;
-  readonly prepare?: (site: Site, manager: Manager) => Promise<unknown>;
-  readonly fault: (site: Site, manager: Manager, holder: string) => Promise<unknown>;
-  readonly repair?: (site: Site, manager: Manager, holder: string) => Promise<unknown>;
-  readonly conclude?: (site: Site, manager: Manager) => Promise<unknown>;
+  readonly prepare?: (site: Site, manager: M) => Promise<unknown>;
+  readonly fault: (site: Site, manager: M, holder: string) => Promise<unknown>;
+  readonly repair?: (site: Site, manager: M, holder: string) => Promise<unknown>;
+  readonly conclude?: (site: Site, manager: M) => Promise<unknown>;
 }
 
-const powerCut: Pick<Case, 'fault' | 'repair'> = {
-  // Otherwise keepalived could notice the death of its parent, and hand over gracefully.
-  fault: async ({ lab }, _manager, holder) => {
-    for (const pid of processesOfMachine(lab.machine(holder).pid)) sendSignal(pid, 'SIGSTOP');
-    await lab.powerOff(holder);
-  },
+const powerCut: Pick<Case<Manager>, 'fault' | 'repair'> = {
+  fault: (site, _manager, holder) => site.cutPower(holder),
   repair: async ({ lab }, manager, holder) => {
     await lab.switchOn(holder);
     await manager.booted(holder);
@@ -48,14 +43,17 @@ const dropIn = '/etc/systemd/system/nginx.service.d/warm-up.conf';
 const warmedUp = '/run/warmed-up';
 const badRelease = '/etc/nginx/conf.d/release.conf';
 
-const cases: Readonly<Record<string, Case>> = {
+const powerCuts: Readonly<Record<string, Case<Manager>>> = {
   power: { title: 'Power cut, with default timers', ...powerCut },
   'power-fast': {
-    title: 'Power cut, with profile fast and advert_int 0.1',
+    title: 'Power cut, with profile fast, advert_int 0.1 and token 300',
     prepare: (_site, manager) => manager.tune(true),
     ...powerCut,
     conclude: (_site, manager) => manager.tune(false),
   },
+};
+
+const operations: Readonly<Record<string, Case<OperatedManager>>> = {
   move: { title: 'Planned move', countsRequests: true, fault: (_site, manager, holder) => manager.moveFrom(holder) },
   deploy: {
     title: 'Deploy of a good release',
@@ -93,11 +91,14 @@ const cases: Readonly<Record<string, Case>> = {
 /** A pause around each trial, so that the announcements of one move do not overlap the next. */
 const quietMs = 2000;
 
-interface Contender {
+interface Contender<M> {
   readonly name: string;
   readonly site: Site;
-  readonly manager: Manager;
+  readonly manager: M;
 }
+
+const isOperated = (contender: Contender<Manager>): contender is Contender<OperatedManager> =>
+  'deploy' in contender.manager;
 
 async function printSteps(site: Site, since: number, failed: readonly Answer[]): Promise<void> {
   const lines = [
@@ -114,7 +115,11 @@ async function printSteps(site: Site, since: number, failed: readonly Answer[]):
   console.error(lines.toSorted().join('\n'));
 }
 
-async function trial({ site, manager }: Contender, one: Case, showsSteps: boolean): Promise<number> {
+async function trial<M extends Manager>(
+  { site, manager }: Contender<M>,
+  one: Case<M>,
+  showsSteps: boolean,
+): Promise<number> {
   await manager.ready();
   await using _client = site.startClient();
   await site.answeringNode();
@@ -136,9 +141,9 @@ async function trial({ site, manager }: Contender, one: Case, showsSteps: boolea
   return one.countsRequests === true ? failed.length : (longestOutage(answers, since)?.durationMs ?? 0);
 }
 
-async function compare(
-  contenders: readonly Contender[],
-  one: Case,
+async function compare<M extends Manager>(
+  contenders: readonly Contender<M>[],
+  one: Case<M>,
   trials: number,
   showsSteps: boolean,
 ): Promise<void> {
@@ -155,31 +160,38 @@ async function compare(
   console.log(`${one.title}, ${one.countsRequests === true ? 'failed requests' : 'outage in ms'}: ${sides}`);
 }
 
+type ManagerOf = (site: Site, checkout: string) => Manager;
+
 export async function run(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({
     args: [...args],
     options: {
       trials: { type: 'string', default: '3' },
       only: { type: 'string' },
+      contenders: { type: 'string' },
       release: { type: 'string' },
       steps: { type: 'boolean', default: false },
     },
   });
   const trials = positiveInteger('--trials', values.trials);
-  if (missingKeepalived !== undefined) throw new Error(missingKeepalived);
-  const selected = chosen(cases, values.only);
+  const selected = chosen({ ...powerCuts, ...operations }, values.only);
+  const managers = chosen<ManagerOf>({ systole, keepalived, pacemaker }, values.contenders).filter(
+    ([name]) => name !== 'pacemaker' || selected.some(([one]) => one in powerCuts),
+  );
   await using stack = new AsyncDisposableStack();
-  const contenders: Contender[] = [];
-  const add = async (name: string, version: Version, managerOf: typeof systole): Promise<void> => {
+  const contenders: Contender<Manager>[] = [];
+  const add = async (name: string, version: Version, managerOf: ManagerOf): Promise<void> => {
     const site = new Site(stack.use(await openInstalledMachines(version.debianPackage, ['n1', 'n2', 'n3'])));
     const manager = managerOf(site, version.checkout);
     await manager.install();
     contenders.push({ name, site, manager });
   };
-  const current = await buildVersion();
-  await add('Systole', current, systole);
-  await add('keepalived', current, keepalived);
+  for (const [name, managerOf] of managers) await add(name, await buildVersion(), managerOf);
   for (const commit of values.release?.split(',') ?? []) await add(commit, await buildVersion(commit), systole);
   console.log(`Median (range) of ${trials} trials.`);
-  for (const [, one] of selected) await compare(contenders, one, trials, values.steps);
+  for (const [name, one] of selected) {
+    const cut = powerCuts[name];
+    if (cut === undefined) await compare(contenders.filter(isOperated), one, trials, values.steps);
+    else await compare(contenders, cut, trials, values.steps);
+  }
 }

@@ -12,7 +12,7 @@ import { drbd } from '../service-faults/setups/drbd.ts';
 import { addAsCommand, formWithArbiter, volume } from '../service-faults/setups/volume.ts';
 import { fromTable } from '../service-faults/soak.ts';
 import { type Cell, runFaults } from '../service-faults/trial.ts';
-import { buildDebianPackage } from '../support/build.ts';
+import { buildVersion } from '../support/build.ts';
 
 /** The example runs a plain command too. */
 const replicated = { ...volume, configure: addAsCommand };
@@ -27,7 +27,7 @@ export async function run(args: readonly string[]): Promise<void> {
     args: [...args],
     options: { trials: { type: 'string', default: '3' }, package: { type: 'string' } },
   });
-  const debianPackage = values.package ?? (await buildDebianPackage());
+  const debianPackage = values.package ?? (await buildVersion()).debianPackage;
   const faults = measured.flatMap((fault) => Array.from({ length: Number(values.trials) }, () => fault));
   const cells: Cell[] = [];
   for (const setup of [replicated, { ...drbd, form: formWithArbiter }])

@@ -15,7 +15,9 @@ import { armWatchdog, makeWatchdog, watchdogDevice } from './watchdog.ts';
 import type { Success } from './wiki-client.ts';
 
 export const guestHeartbeatTimeout = '3s';
-const dataNodes = ['n1', 'n2'] as const;
+/** What `cluster init` chooses for a virtual machine. */
+export const watchdogTimeoutS = 15;
+export const dataNodes = ['n1', 'n2'] as const;
 const packages = ['drbd-utils', 'python3', 'sqlite3', 'curl', 'e2fsprogs', 'busybox-static'];
 /** Long enough for a guest kernel to boot and resynchronize on a busy host. */
 const recoveryMs = 400_000;
@@ -45,11 +47,17 @@ export class VolumeTrio implements AsyncDisposable {
     return machine;
   }
 
+  /** n3 has no kernel of its own. */
+  async addSimulatedWatchdog(): Promise<void> {
+    const { cluster } = this;
+    await cluster.sh('n3', `${makeWatchdog(watchdogTimeoutS)} true`);
+    armWatchdog(cluster.lab.machine('n3'), watchdogTimeoutS, () => void cluster.lab.powerOff('n3'));
+  }
+
   /** Forms the cluster with the timeouts for virtual machines, and with a heartbeat timeout that a booting guest can meet. */
   async form(): Promise<void> {
     const { cluster } = this;
-    await cluster.sh('n3', `${makeWatchdog(15)} true`);
-    armWatchdog(cluster.lab.machine('n3'), 15, () => void cluster.lab.powerOff('n3'));
+    await this.addSimulatedWatchdog();
     const created = await this.systole(
       `cluster init --name lab --address ${cluster.lab.address('n3')} --watchdog --watchdog-device ${watchdogDevice} --fencing-grace 15s`,
     );
@@ -62,16 +70,26 @@ export class VolumeTrio implements AsyncDisposable {
     }
   }
 
-  async addWiki(options = '', disk = '/dev/ubdb'): Promise<void> {
+  /** Installs the application on the data nodes, and its database on n1. */
+  async installWiki(): Promise<void> {
     const { cluster } = this;
     for (const node of dataNodes)
       await cluster.sh(node, `cat >/opt/wiki.py <<'END'${server}END\necho 8080 >/etc/wiki.conf; mkdir /var/lib/wiki`);
     await cluster.sh('n1', createDatabase);
+  }
+
+  async addWiki(options = '', disk = '/dev/ubdb'): Promise<void> {
+    await this.installWiki();
     await this.systole(
       `service add wiki --command '/usr/bin/python3 /opt/wiki.py' --ip ${serviceAddress} --check http://localhost:8080/ ` +
         `--data /var/lib/wiki --disk n1=${disk} --disk n2=${disk} ${options}`,
     );
-    for (const node of dataNodes) await cluster.sh(node, 'sync');
+    for (const node of dataNodes) await this.cluster.sh(node, 'sync');
+    this.startClient();
+  }
+
+  startClient(): void {
+    const { cluster } = this;
     const hosts = [serviceAddress, ...dataNodes.map((node) => cluster.lab.address(node))];
     cluster.lab.client.start([process.execPath, join(import.meta.dirname, 'wiki-client.ts'), ...hosts], (line) =>
       this.successes.push(JSON.parse(line) as Success),

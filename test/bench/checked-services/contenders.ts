@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { missingKeepalived } from '../../lab/keepalived-pair.ts';
-import { pacemaker as pacemakerManager } from '../../lab/managers.ts';
-import { missingPacemaker, PacemakerCluster } from '../../lab/pacemaker.ts';
+import { missingPacemaker } from '../../lab/pacemaker.ts';
 import type { SystemdCluster } from '../../lab/systemd-cluster.ts';
+import { ipAddress, SystemdPacemaker } from '../pacemaker/systemd-pacemaker.ts';
 import { namesOf, type Service, serviceOf, writing } from './units.ts';
 
 /** The kinds of `systole service add`, with the intervals at which it checks them. The peers get the same intervals. */
@@ -150,38 +150,22 @@ export function keepalived(debianPackage: string): Contender {
 }
 
 const resourceGroup = ({ name, address, check }: Service, kind: Kind, hasCheck: boolean): string => `
-primitive ${name}-ip ocf:heartbeat:IPaddr2 params ip=${address} cidr_netmask=24 op monitor interval=10s timeout=20s
+${ipAddress(`${name}-ip`, address)}
 primitive ${name}-server systemd:${name} op start timeout=100s op monitor interval=${checkIntervalS[kind]}s timeout=100s
 primitive ${name}-check ocf:bench:http-check params url=${check} meta target-role=${hasCheck ? 'Started' : 'Stopped'} op monitor interval=${checkIntervalS[kind]}s timeout=20s
 group ${name} ${kind === 'stateless' ? `${name}-server ${name}-ip` : `${name}-ip ${name}-server`} ${name}-check meta resource-stickiness=100`;
 
-/** Pacemaker runs fewer actions concurrently when the load average is high, and that of a lab machine is the host's. */
-const unthrottled = 'load-threshold=100000%';
-
 function underPacemaker(cluster: SystemdCluster, kind: Kind): Manager {
-  const { lab } = cluster;
-  const pacemakerCluster = new PacemakerCluster(lab);
-  const load = async (text: string): Promise<void> => {
-    await cluster.sh(
-      'n1',
-      `${writing('/root/update.crm', text)}cibadmin --query >/root/cib.xml
-      CIB_file=/root/cib.xml systole configure load update /root/update.crm
-      cibadmin --replace --scope configuration --xml-file /root/cib.xml`,
-    );
-    await pacemakerCluster.idle();
-  };
+  const pacemakerCluster = new SystemdPacemaker(cluster.machines);
+  const load = (text: string): Promise<void> => pacemakerCluster.load(text);
   return {
     start: async () => {
       const agent = '/usr/lib/ocf/resource.d/bench/http-check';
       await cluster.onAll(`mkdir "$(dirname ${agent})"
 cat >${agent} <<'AGENT'\n${readFileSync(join(import.meta.dirname, 'http-check'), 'utf8')}AGENT
 ${writing('/usr/sbin/fence_netns', '#!/bin/sh\nexec /usr/lib/systole/packages/stonith/agents/fence_netns "$@"')}
-chmod +x ${agent} /usr/sbin/fence_netns
-# If the host has SBD, it would require a watchdog.
-rm -rf /var/lib/pacemaker/cib/* /etc/systemd/system/{corosync,pacemaker}.service.requires
-systemctl daemon-reload`);
-      await pacemakerCluster.start('lab', cluster.nodes.length === 2);
-      await load(`property stonith-enabled=false ${unthrottled}`);
+chmod +x ${agent} /usr/sbin/fence_netns`);
+      await pacemakerCluster.start();
     },
     run: async (services, hasChecks) => {
       if (kind === 'stateless') await startUnits(cluster, services); // Pacemaker would take seconds for each
@@ -189,11 +173,8 @@ systemctl daemon-reload`);
     },
     fencing: {
       load,
-      setStandby: async (node, isStandby) => {
-        await cluster.sh('n1', `crm_attribute --node ${node} --name standby --update ${isStandby ? 'on' : 'off'}`);
-        await pacemakerCluster.idle();
-      },
-      rejoin: (node) => pacemakerManager.startNode(lab, node),
+      setStandby: (node, isStandby) => pacemakerCluster.setStandby(node, isStandby),
+      rejoin: (node) => pacemakerCluster.rejoin(node),
     },
   };
 }

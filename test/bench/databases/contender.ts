@@ -10,6 +10,8 @@ export const writeEveryMs = 10;
 
 export interface Contender extends AsyncDisposable {
   readonly lab: Lab;
+  /** The faults that it meets. The default is all that its other members allow. */
+  readonly faults?: readonly Fault[];
   /** The process name of the database server. */
   readonly server: string;
   /** A shell command that inserts row `$i`, and exits with 0 only if the insert was acknowledged, or the command of a whole client. */

@@ -8,7 +8,7 @@ import { addDataDisks } from '../../lab/data-disks.ts';
 import { SystemdCluster } from '../../lab/systemd-cluster.ts';
 import { buildVersion } from '../../support/build.ts';
 import { backMs, type Contender } from './contender.ts';
-import { postgresqlClient } from './postgresql-client.ts';
+import { createDatabase, postgresqlClient } from './postgresql-client.ts';
 
 export const hasPatroni: boolean = ['/usr/bin/patroni', '/usr/bin/etcd'].every((path) => existsSync(path));
 
@@ -46,14 +46,6 @@ function patroniSettings(node: string, addressOf: (node: string) => string): obj
     },
   };
 }
-
-const createDatabase = `runuser -u postgres -- psql -v ON_ERROR_STOP=1 <<'END'
-CREATE ROLE app LOGIN PASSWORD 'secret' IN ROLE pg_monitor;
-CREATE DATABASE app OWNER app;
-\\connect app
-CREATE TABLE orders (number int PRIMARY KEY);
-ALTER TABLE orders OWNER TO app;
-END`;
 
 export async function patroni(): Promise<Contender> {
   const { debianPackage } = await buildVersion();

@@ -73,6 +73,7 @@ export class Trials {
   }
 
   supports(fault: Fault): boolean {
+    if (this.#contender.faults !== undefined) return this.#contender.faults.includes(fault);
     if (fault === 'switchover') return this.#contender.move !== undefined;
     if (fault === 'isolation' || fault === 'slow replication') return typeof this.#contender.insert !== 'string';
     return fault !== 'hang' || this.#standby !== undefined;

@@ -1,40 +1,43 @@
-/** The two ways to run nginx on every node behind one address: the tutorial's commands, and keepalived. */
+/** The ways to run nginx on every node behind one address: the tutorial's commands, keepalived and Pacemaker. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import type { Lab } from '../../lab/cluster.ts';
 import { sleep, until } from '../../lab/command.ts';
 import type { InstalledMachines } from '../../lab/installed-machines.ts';
+import { missingKeepalived } from '../../lab/keepalived-pair.ts';
 import type { Answer } from '../../lab/probe.ts';
+import { processesOfMachine, sendSignal } from '../../lab/processes.ts';
 import { stepsOf, withLabAddresses } from '../../netns/manual-steps.ts';
 import { root } from '../../support/repository.ts';
+import { ipAddress, SystemdPacemaker } from '../pacemaker/systemd-pacemaker.ts';
 
-const address = '10.77.0.100';
+export const address = '10.77.0.100';
 const waitMs = 180_000;
 
 /** The machines, and a client that requests the page. */
 export class Site {
   readonly lab: Lab;
-  readonly #machines: InstalledMachines;
+  readonly machines: InstalledMachines;
   readonly #answers: Answer[] = [];
 
   constructor(machines: InstalledMachines) {
     this.lab = machines.lab;
-    this.#machines = machines;
+    this.machines = machines;
   }
 
   /** The client runs until the result is disposed. */
   startClient(): AsyncDisposable {
     const probe = [process.execPath, join(root, 'test', 'lab', 'probe.ts'), `http://${address}/`, '10'];
-    return this.#machines.client.startScoped(probe, (line) => this.#answers.push(JSON.parse(line) as Answer));
+    return this.machines.client.startScoped(probe, (line) => this.#answers.push(JSON.parse(line) as Answer));
   }
 
   async succeeds(node: string, script: string): Promise<boolean> {
-    return (await this.#machines.sh(node, script)).code === 0;
+    return (await this.machines.sh(node, script)).code === 0;
   }
 
   async sh(node: string, script: string): Promise<string> {
-    const { code, stdout } = await this.#machines.sh(node, script);
+    const { code, stdout } = await this.machines.sh(node, script);
     if (code !== 0) throw new Error(`on ${node}, exit status ${code}: ${script}\n${stdout}`);
     return stdout;
   }
@@ -58,17 +61,28 @@ export class Site {
     return node() ?? '';
   }
 
+  /** The processes are stopped first. Otherwise one could notice the death of another, and hand over gracefully. */
+  async cutPower(node: string): Promise<void> {
+    for (const pid of processesOfMachine(this.lab.machine(node).pid)) sendSignal(pid, 'SIGSTOP');
+    await this.lab.powerOff(node);
+  }
+
   async allServe(): Promise<void> {
     for (const node of this.lab.nodes) await this.until(node, 'curl -fsm 1 http://localhost/');
   }
 }
 
+/** What a power cut needs. */
 export interface Manager {
   install(): Promise<unknown>;
   /** Waits until every node could take over. */
   ready(): Promise<unknown>;
   tune(isFast: boolean): Promise<unknown>;
   booted(node: string): Promise<unknown>;
+}
+
+/** What the other cases need. */
+export interface OperatedManager extends Manager {
   /** Brings back a killed nginx. */
   restart(node: string): Promise<unknown>;
   moveFrom(holder: string): Promise<unknown>;
@@ -77,7 +91,7 @@ export interface Manager {
 }
 
 /** Follows the tutorial in a checkout, which may be that of an earlier release. */
-export const systole = (site: Site, checkout: string): Manager => ({
+export const systole = (site: Site, checkout: string): OperatedManager => ({
   install: async () => {
     const steps = stepsOf(readFileSync(join(checkout, 'docs/getting-started/tutorial.md'), 'utf8'));
     let token = '';
@@ -127,7 +141,8 @@ vrrp_instance web {
   }
 }`;
 
-export function keepalived(site: Site): Manager {
+export function keepalived(site: Site): OperatedManager {
+  if (missingKeepalived !== undefined) throw new Error(missingKeepalived);
   const tune = async (isFast: boolean): Promise<void> => {
     for (const node of site.lab.nodes) {
       const text = keepalivedConfiguration(node, isFast ? 0.1 : 1);
@@ -153,5 +168,28 @@ export function keepalived(site: Site): Manager {
         if (!(await site.succeeds(node, 'systemctl restart nginx'))) return false;
       return true;
     },
+  };
+}
+
+/** As long as keepalived's three advertisements at 0.1 s. */
+const fastTokenMs = 300;
+
+/** Fencing is disabled, so that the address moves as early as Pacemaker can move it. */
+export function pacemaker(site: Site): Manager {
+  const cluster = new SystemdPacemaker(site.machines);
+  return {
+    install: async () => {
+      await site.onAll('hostname >/var/www/html/index.html');
+      await cluster.start();
+      await cluster.load(`${ipAddress('address', address)}
+primitive server systemd:nginx op start timeout=100s op stop timeout=100s op monitor interval=2s timeout=100s
+clone web server
+colocation address-with-web inf: address web
+order web-then-address Optional: web address
+rsc_defaults resource-stickiness=100`);
+    },
+    ready: () => site.allServe().then(() => cluster.idle()),
+    tune: (isFast) => cluster.setTokenTimeout(isFast ? fastTokenMs : undefined),
+    booted: (node) => cluster.rejoin(node),
   };
 }
