@@ -143,7 +143,7 @@ function stuckDetector(includesTimeout: boolean): IsStuck {
   };
 }
 
-export const control = (runId: string, action: ProcedureAction): Steps =>
+const control = (runId: string, action: ProcedureAction): Steps =>
   retrying(() => call('control', runId, action));
 
 /** Returns the final progress, and releases the turn. */
