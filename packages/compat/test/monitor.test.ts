@@ -1,8 +1,9 @@
 /** The parts of `crm_mon`'s output that agents, monitoring and scripts rely on. */
-import type { Cib } from '@systole/cib';
+import { type Cib, importCib } from '@systole/cib';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { CommandOutput } from '../src/call/command-context.ts';
 import { runAgentCommand } from '../src/run.ts';
+import { startingCib } from './differential/cluster.ts';
 import { VirtualContext } from './virtual-context.ts';
 
 let context: VirtualContext;
@@ -122,6 +123,14 @@ describe('text', () => {
     expect(await out('-1r')).toMatch(/ {2}\* Node alpha: standby\n {2}\* Node beta: UNCLEAN \(offline\)/);
     expect(await run('-s')).toMatchObject({ code: 1, out: ['CLUSTER WARN: offline node: beta'] });
   });
+});
+
+test.for(['text', 'xml'])('--group-by-node lists the whole group of a selected member as %s', async (format) => {
+  const imported = importCib(startingCib);
+  if (!imported.ok) throw new Error(imported.error.message);
+  context.cib = imported.value.cib;
+  const nodes = await out('-1', '-n', '--resource=fs', '--include=none,nodes', `--output-as=${format}`);
+  expect(nodes.match(/(?<=\* )\w+(?=\t)|(?<=<resource id=")\w+/g)).toEqual(['fs', 'app']);
 });
 
 test('prints a version, and rejects unknown formats', async () => {

@@ -155,6 +155,10 @@ export function scopeOf(
   };
 }
 
+/** The selected resources that are active on a node. Selecting a member of a group selects the whole group here. */
+export const selectedOn = (node: Node, scope: Scope): Node['running'] =>
+  node.running.filter((one) => scope.isResource(one.parent?.kind === 'group' ? one.parent : one));
+
 /** A CIB from Pacemaker names its own stack and version. */
 export const stackOf = ({ state }: MonitorFacts): string =>
   state.options.raw.get('cluster-infrastructure') ?? 'systole';

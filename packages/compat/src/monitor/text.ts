@@ -14,6 +14,7 @@ import {
   printedId,
   runsOn,
   type Scope,
+  selectedOn,
   shownAttributes,
   stackOf,
   ticketsIn,
@@ -163,7 +164,7 @@ function nodeItem(
   const health = node.health === undefined ? '' : ` (health is ${node.health.toUpperCase()})`;
   const text = `${nodeWords[node.kind]} ${displayName(facts, node, isDetailed)}: ${nodeStatus(node)}${health}${featureSet === undefined ? '' : `, feature set ${featureSet}`}`;
   if (!isByNode) return item(text);
-  const running = node.running.filter((one) => scope.isResource(one));
+  const running = selectedOn(node, scope);
   if (isBrief && running.length === 0) return undefined;
   const items = isBrief
     ? briefItems(running, { scope, hasInactive: false }, true)

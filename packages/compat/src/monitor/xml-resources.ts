@@ -18,7 +18,7 @@ export function resourceElement(facts: MonitorFacts, instance: Instance, scope: 
   if (!scope.isResource(instance)) return [];
   switch (instance.kind) {
     case 'primitive':
-      return [primitive(facts, instance)];
+      return [primitiveElement(facts, instance)];
     case 'group':
       return [group(facts, instance, scope)];
     case 'clone':
@@ -34,7 +34,7 @@ export const resourcesElement = (facts: MonitorFacts, roots: readonly Instance[]
   children: roots.flatMap((root) => resourceElement(facts, root, scope)),
 });
 
-function primitive(facts: MonitorFacts, instance: PrimitiveInstance): XmlOutput {
+export function primitiveElement(facts: MonitorFacts, instance: PrimitiveInstance): XmlOutput {
   return {
     name: 'resource',
     attributes: {

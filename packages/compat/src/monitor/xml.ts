@@ -17,6 +17,7 @@ import {
   printedId,
   runsOn,
   type Scope,
+  selectedOn,
   shownAttributes,
   stackOf,
   ticketsIn,
@@ -26,7 +27,7 @@ import { eventElement } from './fence-events.ts';
 import { failedRecords, histories, type HistoryOfResource, isProbe } from './histories.ts';
 import { exitLabel, statusLabel } from './labels.ts';
 import type { Section, Selection } from './sections.ts';
-import { resourceElement, resourcesElement, yes } from './xml-resources.ts';
+import { primitiveElement, resourcesElement, yes } from './xml-resources.ts';
 
 /** The root element: `crm_mon` for `-X`, otherwise `pacemaker-result`. */
 type XmlStyle = 'crm_mon' | 'pacemaker-result';
@@ -159,7 +160,7 @@ const nodeElements = (facts: MonitorFacts, { scope, isByNode }: StatusRequest): 
         type: node.kind === 'member' ? 'member' : 'remote',
         id_as_resource: node.kind === 'guest' ? node.connection?.launcher?.id : undefined,
       },
-      isByNode ? node.running.flatMap((one) => resourceElement(facts, one, scope)) : [],
+      isByNode ? selectedOn(node, scope).map((one) => primitiveElement(facts, one)) : [],
     ),
   );
 
