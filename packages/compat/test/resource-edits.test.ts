@@ -71,6 +71,14 @@ test('a parameter that is in two sets must be addressed by its set', async () =>
   expect((await run('crm_resource -r web -g fake')).out).toEqual(['new']);
 });
 
+test('deleting a value of an orphaned resource succeeds without a change, but setting one fails', async () => {
+  expect(await run('crm_resource -r copy --delete -t primitive --force')).toMatchObject({ code: 0 });
+  const { cib } = context;
+  expect(await run('crm_resource -r copy -d passwd')).toMatchObject({ code: 0 });
+  expect(await run('crm_resource -r copy -p passwd -v 1')).toMatchObject({ code: 105 });
+  expect(context.cib).toBe(cib);
+});
+
 test('crm_standby without --lifetime reads and deletes the transient attribute too', async () => {
   await run('crm_standby -N beta -l reboot -v on');
   expect((await run('crm_standby -N beta -G -q')).out).toEqual(['on']);

@@ -134,6 +134,8 @@ export function setValue(call: CallAbout): Output {
   const value = command === 'set' ? (args.value('value') ?? '') : undefined;
   if (value === '')
     return failure(exitCodes.usage, 'specify the value with --parameter-value, or use --delete-parameter');
+  // An orphaned resource has no definition, and so no value to delete.
+  if (value === undefined && resource.isRemoved) return success();
   const [field, name] = [fieldOf(call), args.value(command) ?? ''];
   const table = field === 'meta' ? resourceMeta : undefined;
   const edit = { field, value, address: { name, table, setId: args.value('setId'), pairId: args.value('pairId') } };
