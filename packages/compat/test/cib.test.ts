@@ -1,6 +1,8 @@
+import { importCib } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import type { CommandOutput } from '../src/call/command-context.ts';
 import { runAgentCommand } from '../src/run.ts';
+import { startingCib } from './differential/cluster.ts';
 import { VirtualContext } from './virtual-context.ts';
 
 const run = (context: VirtualContext, program: string, ...argv: readonly string[]): Promise<CommandOutput> =>
@@ -31,6 +33,38 @@ describe('cibadmin', () => {
     const { code, errors } = await run(context, 'cibadmin', '-C', '-X', xml);
     expect([code, errors.join()]).toEqual([78, expect.stringContaining(message)]);
     expect(context.cib.configuration.constraints).toEqual([]);
+  });
+
+  const timed = (expression: string): string =>
+    `<rsc_location id="l" rsc="web"><rule id="r" score="5"><date_expression id="e" ${expression}/></rule></rsc_location>`;
+
+  test.for([
+    ['start="2020-01-01"', 'is missing the attribute "operation"'],
+    ['operation="gt"', 'requires the attribute "start"'],
+    ['operation="lt" start="2020-01-01"', 'requires the attribute "end"'],
+    ['operation="in_range"', 'requires the attribute "start" or "end"'],
+    ['operation="date_spec"', 'requires a <date_spec> element'],
+  ])('refuses an incomplete date expression: %s', async ([expression = '', message = '']) => {
+    const context = new VirtualContext();
+    const { code, errors } = await run(context, 'cibadmin', '-C', '-X', timed(expression));
+    expect([code, errors.join()]).toEqual([78, expect.stringContaining(message)]);
+    expect(context.cib.configuration.constraints).toEqual([]);
+  });
+
+  test('edits a CIB that already has an incomplete date expression', async () => {
+    const context = new VirtualContext();
+    const imported = importCib(startingCib.replace('<constraints>', `<constraints>${timed('operation="gt"')}`));
+    if (!imported.ok) throw new Error(imported.error.message);
+    context.cib = imported.value.cib;
+    expect(await run(context, 'cibadmin', '-C', '-X', constraint)).toMatchObject({ code: 0 });
+  });
+
+  test('exports an operation that has no interval with interval 0', async () => {
+    const context = new VirtualContext();
+    const xml =
+      '<primitive id="n" class="ocf" provider="pacemaker" type="Dummy"><operations><op id="n-op" name="start"/></operations></primitive>';
+    expect(await run(context, 'cibadmin', '-C', '-X', xml)).toMatchObject({ code: 0 });
+    expect(text(await run(context, 'cibadmin', '-Q', '-A', "//op[@id='n-op']"))).toContain('interval="0"');
   });
 
   test('refuses an unknown attribute, unless --force drops it', async () => {

@@ -21,6 +21,26 @@ const needsId =
 
 const requiredSections = ['configuration', 'crm_config', 'nodes', 'resources', 'constraints'];
 
+/** A date expression never matches unless it has one of these. */
+const dateOperands: ReadonlyMap<string, readonly string[]> = new Map([
+  ['gt', ['start']],
+  ['lt', ['end']],
+  ['in_range', ['start', 'end']],
+]);
+
+function dateExpressionProblem({ attributes, children = [] }: Output): string | undefined {
+  const subject = `<date_expression id="${attributes['id'] ?? ''}">`;
+  const operation = attributes['operation']?.trim().toLowerCase();
+  if (operation === undefined)
+    return `${subject} is missing the attribute "operation"; specify gt, lt, in_range or date_spec`;
+  const requires = (what: string): string => `${subject} can never match: operation="${operation}" requires ${what}`;
+  if (operation === 'date_spec')
+    return children.some(({ name }) => name === 'date_spec') ? undefined : requires('a <date_spec> element');
+  const operands = dateOperands.get(operation);
+  if (operands === undefined || operands.some((key) => attributes[key] !== undefined)) return undefined;
+  return requires(`the attribute "${operands.join('" or "')}"`);
+}
+
 function elementProblem({ name, attributes, children = [] }: Output): string | undefined {
   const has = (key: string): boolean => attributes[key] !== undefined;
   const { id } = attributes;
@@ -30,6 +50,7 @@ function elementProblem({ name, attributes, children = [] }: Output): string | u
     return `"${id}" is not a valid id: start with a letter, and use letters, digits, ".", "-" and "_"`;
   if (name === 'nvpair' && !has('name')) return `<nvpair id="${id}"> is missing the attribute "name"`;
   if (name === 'node' && !has('uname')) return `<node id="${id}"> is missing the attribute "uname"`;
+  if (name === 'date_expression') return dateExpressionProblem({ name, attributes, children });
   if (name === 'group' && !children.some((child) => child.name === 'primitive'))
     return `the group ${id} must have a member; delete the group instead`;
   if (name === 'primitive' && has('template') && ['class', 'provider', 'type'].some(has))
