@@ -121,6 +121,8 @@ const crmResource: Tool = {
     '--delete with the wrong type or an instance is an error': refuses(
       /confirm that with --resource-type|is an instance/,
     ),
+    '--ban or --move of an orphaned resource exits with 105': ({ argv, pacemaker, systole }) =>
+      hasAny(argv, '--ban', '--move') && pacemaker.code === 78 && systole.code === 105,
     '--digests and --why cover every instance of an anonymous clone': ({ argv, aspect }) =>
       aspect === 'output' &&
       hasAny(argv, '--digests', '--why') &&
@@ -401,6 +403,8 @@ const cibadmin: Tool = {
     'empty elements of the status are not stored': refuses(/<transient_attributes id="\d"> does not exist/),
     '--create works with --xpath': ({ argv, pacemaker }) =>
       hasAny(argv, '-C') && hasAny(argv, '-A') && pacemaker.code === 78,
+    'an operation without an interval has the interval 0': ({ argv, pacemaker, systole }) =>
+      argv.some((word) => /<op (?![^>]*\binterval=)/.test(word)) && pacemaker.code === 78 && systole.code === 0,
     'XML that is not well-formed is refused': refuses(/not well-formed/),
     'the status section is validated too': refuses(
       /is not allowed inside <(?:status|node_state|instance_attributes|lrm\w*)>/,
