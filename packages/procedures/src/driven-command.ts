@@ -143,8 +143,7 @@ function stuckDetector(includesTimeout: boolean): IsStuck {
   };
 }
 
-const control = (runId: string, action: ProcedureAction): Steps =>
-  retrying(() => call('control', runId, action));
+const control = (runId: string, action: ProcedureAction): Steps => retrying(() => call('control', runId, action));
 
 /** Returns the final progress, and releases the turn. */
 function* watch(run: Run, runId: string): Steps<Progress> {
