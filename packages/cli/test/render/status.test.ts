@@ -42,7 +42,7 @@ describe('the status', () => {
   );
 
   test.for([
-    [{ state: 'degraded' }, 'Degraded: shop.', /^OK: 2 of 2/],
+    [{ state: 'degraded' }, 'Degraded: shop.', /^WARNING: shop is degraded/],
     [
       { state: 'healthy', clients: { state: 'unverified', reason: 'denied' } },
       'Denying requests: shop.',

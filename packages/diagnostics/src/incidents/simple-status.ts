@@ -23,6 +23,9 @@ const unmonitoredIn = ({ services = [], resources }: StatusReport): readonly str
     )
     .map(({ name }) => name);
 
+const degradedIn = ({ services = [] }: StatusReport): readonly string[] =>
+  services.filter(({ state }) => state === 'degraded').map(({ name }) => name);
+
 export function healthOf(report: StatusReport, now: number): 'OK' | 'WARNING' | 'CRITICAL' {
   const levels = new Set([...statusFindings(report, now), ...statusIncidents(report, now)].map(({ level }) => level));
   if (levels.has('down') || levels.has('error')) return 'CRITICAL';
@@ -30,7 +33,8 @@ export function healthOf(report: StatusReport, now: number): 'OK' | 'WARNING' | 
   const isWaiting = unavailableServices(report.services).some(
     ({ state, isInterrupted }) => isInterrupted === true || state === 'unknown' || !isActing(report),
   );
-  return levels.has('warning') || isWaiting || unmonitoredIn(report).length > 0 ? 'WARNING' : 'OK';
+  const isImpaired = degradedIn(report).length + unmonitoredIn(report).length > 0;
+  return levels.has('warning') || isWaiting || isImpaired ? 'WARNING' : 'OK';
 }
 
 const outageText = ({ title, reason, details: [cause] }: Incident): string =>
@@ -51,6 +55,7 @@ export function simpleStatus(rawReport: StatusReport, now: number): string {
   const outages = statusIncidents(report, now).filter(({ level }) => level === 'down');
   const problems = new Set([...outages.map(outageText), ...found.map(diagnosticText)]);
   for (const name of unmonitoredIn(report)) problems.add(`${name} is not monitored`);
+  if (problems.size === 0) for (const name of degradedIn(report)) problems.add(`${name} is degraded`);
   if (problems.size > 0) return `${word}: ${[...problems].join('; ')} (${counts})`;
   const unavailable = unavailableServices(report.services).map(({ name }) => name);
   return unavailable.length === 0 ? `${word}: ${counts}` : `${word}: waiting for ${listed(unavailable)} (${counts})`;
