@@ -18,7 +18,7 @@ import { needs, skipIf } from '../support/needs.ts';
 import { tooSlow } from '../support/tier.ts';
 import { address, notHere } from './cluster.ts';
 import { commonPackages } from './example-cluster.ts';
-import { drainAndUpgrade, installPackage, restartInPlace } from './upgrade-steps.ts';
+import { drainAndUpgrade, installOldPackage, installPackage, restartInPlace } from './upgrade-steps.ts';
 
 const members = ['n1', 'n2'];
 
@@ -69,10 +69,7 @@ describe(
     const releasedPair = (): Setup => ({
       ...postgresql,
       install: async (cluster, cleanUp) => {
-        // The lab only links a package, and apt must know it.
-        await cluster.onAll(
-          `rm /usr/lib/systole; apt-get install -y ${oldPackage}; cp ${newPackage} /root/systole.deb`,
-        );
+        await cluster.onAll(installOldPackage(oldPackage, newPackage));
         await postgresql.install(cluster, cleanUp);
       },
       configure: (cluster) => setUpPair(cluster, dirname(oldPackage)),

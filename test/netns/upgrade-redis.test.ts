@@ -10,7 +10,7 @@ import { buildDebianPackage, buildReleased, withoutRelease } from '../support/bu
 import { needs, skipIf } from '../support/needs.ts';
 import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
-import { drainAndUpgrade, restartInPlace } from './upgrade-steps.ts';
+import { drainAndUpgrade, installOldPackage, restartInPlace } from './upgrade-steps.ts';
 
 const prepareServer = `
 systemctl mask redis-server
@@ -74,8 +74,7 @@ describe('a Redis database of the latest release', { ...skipped, timeout: 1_200_
     nodes,
     resource: 'store',
     install: async (cluster, cleanUp) => {
-      // The lab only links a package, and apt must know it.
-      await cluster.onAll(`rm /usr/lib/systole; apt-get install -y ${oldPackage}; cp ${newPackage} /root/systole.deb`);
+      await cluster.onAll(installOldPackage(oldPackage, newPackage));
       await redis.install(cluster, cleanUp);
       await cluster.onAll(prepareServer);
     },

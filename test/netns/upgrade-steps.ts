@@ -12,3 +12,7 @@ export const installPackage: string = install;
 
 /** Restarts the daemon while the node's services keep running. */
 export const restartInPlace = (node: string): string => restart.join('\n').replaceAll('n1', node);
+
+/** Installs the old package with apt, which does not know the one that the lab has linked, and provides the new one. */
+export const installOldPackage = (oldPackage: string, newPackage: string): string =>
+  `rm /usr/lib/systole; apt-get install -y ${oldPackage}; cp ${newPackage} /root/systole.deb`;
