@@ -15,6 +15,7 @@ import {
   volumesOf,
 } from '@systole/cib';
 import { sh } from '@systole/kernel';
+import { recordProperty } from '@systole/ra/replication/record';
 import { error, type Violation } from './lint/violation.ts';
 import { isOwnVolume, serviceCommand } from './volumes.ts';
 
@@ -76,20 +77,16 @@ const valuesIn = (sets: readonly AttributeSet[], name: string): readonly string[
   sets.flatMap(({ pairs }) => pairs).flatMap((pair) => (pair.name === name ? (pair.value ?? '') : []));
 
 /** With `rep_mode`, `ocf:heartbeat:pgsql` keeps the record, and its manual has the operator edit it. */
-function databaseTypeOf({ agent, parameters }: Primitive): string | undefined {
-  if (agent?.provider !== 'systole' || valuesIn(parameters, 'rep_mode').length > 0) return undefined;
-  return ['pgsql', 'redis', 'mariadb'].includes(agent.type) ? agent.type : undefined;
-}
+const keepsOwnRecord = ({ agent, parameters }: Primitive): boolean =>
+  agent?.provider === 'systole' && valuesIn(parameters, 'rep_mode').length === 0;
 
 /** A database that the change creates or deletes has no copies to protect. */
 function databaseRecordChanges(old: Configuration, next: Configuration): readonly Violation[] {
   if (old.nodes === next.nodes && old.options === next.options) return [];
   const existing = new Set(allPrimitives(old.resources).map(({ id }) => id));
-  return allPrimitives(next.resources).flatMap((primitive) => {
-    const type = existing.has(primitive.id) ? databaseTypeOf(primitive) : undefined;
-    if (type === undefined) return [];
-    return type === 'pgsql' ? dataStatusChanges(old, next, primitive.id) : propertyChange(old, next, primitive.id);
-  });
+  return allPrimitives(next.resources)
+    .filter((primitive) => existing.has(primitive.id) && keepsOwnRecord(primitive))
+    .flatMap(({ id, agent }) => (agent?.type === 'pgsql' ? dataStatusChanges : propertyChange)(old, next, id));
 }
 
 /** The other values either forbid a promotion, or are the operator's explicit `FORCED`. */
@@ -112,7 +109,7 @@ function dataStatusChanges(old: Configuration, next: Configuration, id: string):
 }
 
 function propertyChange(old: Configuration, next: Configuration, id: string): readonly Violation[] {
-  const property = `systole_${id}_REPL_INFO`;
+  const property = recordProperty(id);
   if (valuesIn(old.options, property).join('\n') === valuesIn(next.options, property).join('\n')) return [];
   const advice = `keep it unchanged; to promote an outdated copy, run: systole node attribute NODE set ${sh`${`${id}-data-status`}`} FORCED`;
   return [refusal('database.record', id, `the property ${property}`, `the current copies of ${id}`, advice)];

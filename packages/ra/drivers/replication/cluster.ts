@@ -4,7 +4,13 @@
  */
 import { existsSync } from 'node:fs';
 import type { Cluster, Steps, View } from '../../src/replication/member.ts';
-import { type Announcement, formatAnnouncement, parseAnnouncement, parseRecord } from '../../src/replication/record.ts';
+import {
+  type Announcement,
+  formatAnnouncement,
+  parseAnnouncement,
+  parseRecord,
+  recordProperty,
+} from '../../src/replication/record.ts';
 import type { AgentCall } from '../../src/resident.ts';
 import { runTool, socketOf } from './daemon-tool.ts';
 import { awaiting } from './steps.ts';
@@ -57,7 +63,7 @@ export class ClusterTools implements Cluster {
   }
 
   get #property(): readonly string[] {
-    return ['crm_attribute', '-t', 'crm_config', '-n', `systole_${this.#resource}_REPL_INFO`];
+    return ['crm_attribute', '-t', 'crm_config', '-n', recordProperty(this.#resource)];
   }
 
   get #dataStatus(): readonly string[] {

@@ -20,6 +20,9 @@ export interface ReplicationRecord {
   readonly history: readonly string[];
 }
 
+/** The cluster property that stores the record of a resource. */
+export const recordProperty = (resource: string): string => `systole_${resource}_REPL_INFO`;
+
 /** A later term beats any offset of an earlier one. */
 export interface Position {
   readonly term: number;

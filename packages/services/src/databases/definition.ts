@@ -13,7 +13,7 @@ import { readValue, readValues } from '@systole/language/model/values';
 import { quote } from '@systole/language/text/quote';
 import type { DatabaseKind, DatabaseServer } from '@systole/procedures/database-task';
 import { refused } from '@systole/procedures/run';
-import { parseRecord } from '@systole/ra/replication/record';
+import { parseRecord, recordProperty } from '@systole/ra/replication/record';
 import { assign, edited } from '../definition/draft-edits.ts';
 import { withMarks } from '../definition/marks.ts';
 import { serviceNamed } from '../parts.ts';
@@ -49,8 +49,6 @@ export const clusterMembers = ({ nodes }: Configuration): readonly string[] =>
     .filter(({ type = 'member' }) => type === 'member')
     .map(({ name }) => name)
     .toSorted(byCodeUnit);
-
-export const recordProperty = (resource: string): string => `systole_${resource}_REPL_INFO`;
 
 /** The last primary, and then its standbys that were in sync. The record outlasts the resource. */
 export const recordedMembers = ({ options }: Configuration, resource: string): readonly string[] =>

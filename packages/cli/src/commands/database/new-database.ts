@@ -6,11 +6,11 @@ import { defined } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { withValue } from '@systole/language/model/values';
 import { refused } from '@systole/procedures/run';
+import { recordProperty } from '@systole/ra/replication/record';
 import {
   clusterMembers,
   idsOf,
   recordedMembers,
-  recordProperty,
   refuseSharedServer,
   withDatabase,
   withNodes,
