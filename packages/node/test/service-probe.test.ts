@@ -517,6 +517,13 @@ test.for([
   },
 );
 
+test('a server behind a firewall is not said to have no socket when only the helpers of its agent are identified', () => {
+  const database = new Cluster(2, { hasStandbys: false, ports: [{ port: 5432 }] });
+  Object.assign(database, { sockets: () => undefined, otherSockets: [tcp('0.0.0.0', 5432)] });
+  after(database, { sockets: () => [], connect: closedOn('n1') }, 60);
+  expect(database.verdict('n1')).toMatchObject({ reason: 'no-answer', isOutage: true });
+});
+
 test('another program on the address does not hide that a service has stopped listening there', () => {
   const cluster = Object.assign(new Cluster(2, { hasStandbys: false }), { otherSockets: [tcp('*', 9100)] });
   after(cluster, { callId: 2, sockets: () => [tcp('127.0.0.1')], connect: () => 'refused' });

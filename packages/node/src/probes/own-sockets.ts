@@ -35,9 +35,12 @@ function bindingsByPort(all: readonly ServiceSocket[], { addresses }: ProbedServ
   return new Map(entries);
 }
 
-/** If the processes are unknown, as those of a container are, whatever listens on a configured port belongs to the service. */
+/**
+ * If no socket is known to be the service's, whatever listens on a configured port is. The processes of a container cannot be identified,
+ * and of a database only its agent's helpers can.
+ */
 function withConfiguredPorts(reading: SocketReading, { ports }: ProbedService): SocketReading {
-  if (reading.sockets !== undefined) return reading;
+  if (reading.sockets !== undefined && reading.sockets.length > 0) return reading;
   const { own: sockets, other: otherSockets = [] } = Object.groupBy(reading.otherSockets ?? [], ({ port }) =>
     ports.some((one) => one.port === port) ? 'own' : 'other',
   );
