@@ -92,7 +92,7 @@ export class ChangeTimes {
         break;
       }
       case 'node.left':
-        this.#departures.set(node, { at, text: 'it shut down gracefully' });
+        this.#departures.set(node, { at, text: 'it shut down gracefully', isGraceful: true });
         break;
       case 'node.fenced': {
         const since = this.#departures.get(node)?.at ?? at;

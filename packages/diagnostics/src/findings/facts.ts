@@ -109,6 +109,8 @@ export interface Departure {
   readonly text: string;
   /** The node was lost and has not been confirmed down since. */
   readonly isLost?: true;
+  /** The node shut down, and has not been fenced since. */
+  readonly isGraceful?: true;
   /** Describes a stop that failed on the node just before it was lost. */
   readonly failedStop?: string;
 }

@@ -9,7 +9,6 @@ import { isOutage, namesOf, type Service } from './services.ts';
 import { type Situation, summaryOf } from './situation.ts';
 
 const absences: ReadonlySet<string> = new Set(['node.unclean', 'node.grace', 'node.offline']);
-const fencingResults: ReadonlySet<string> = new Set(['fencing.failed', 'fencing.done']);
 
 export const lostNodes = (situation: Situation): readonly Incident[] =>
   situation
@@ -17,8 +16,11 @@ export const lostNodes = (situation: Situation): readonly Incident[] =>
     .flatMap((absence) => {
       const node = situation.report.nodes.find(({ name }) => name === absence.about.node);
       if (node === undefined) return [];
+      // A fencing from before a graceful shutdown does not explain the absence.
+      const isGraceful = situation.facts.departures.get(node.name)?.isGraceful === true;
       const [result] = situation.claimFindings(
-        ({ code, about }) => fencingResults.has(code) && about.node === node.name,
+        ({ code, about }) =>
+          about.node === node.name && (code === 'fencing.failed' || (code === 'fencing.done' && !isGraceful)),
       );
       return absence.code === 'node.offline'
         ? offline(node, absence, result, situation)

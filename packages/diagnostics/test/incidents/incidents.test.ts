@@ -402,6 +402,33 @@ describe('the cause', () => {
   });
 });
 
+test.for([
+  [{ text: 'it was fenced by power' }, true],
+  [{ text: 'it shut down gracefully', isGraceful: true }, false],
+] as const)(
+  'an earlier fencing explains an absence unless the node has shut down since: %j',
+  ([departure, explains]) => {
+    const fenced = {
+      id: '1',
+      target: 'n2',
+      action: 'reboot',
+      state: 'ok',
+      devices: ['power'],
+      originator: 'n1',
+      client: 'te',
+    };
+    const [offline] = incidents(
+      {
+        nodes: [node('n1'), node('n2', { state: 'offline' })],
+        fencing: [{ ...fenced, startedAt: now - 5000, reason: '', cause: 'it was lost' }],
+      },
+      { departures: new Map([['n2', { at: now, ...departure }]]) },
+    );
+    expect(offline).toMatchObject({ title: 'n2 is offline' });
+    expect(offline?.details.includes('It was fenced because it was lost.')).toBe(explains);
+  },
+);
+
 describe('without fencing', () => {
   const offline = { nodes: [node('n1'), node('n2', { state: 'offline' })], resources: [stopped('www')] };
 
