@@ -49,7 +49,7 @@ async function restoreRedis(cluster: SystemdCluster): Promise<void> {
   await cluster.sh(
     'n2',
     `systole service add redis-backup --schedule 03:00 --with redis --env-file /etc/redis-backup.env \\
-      --command 'cd ${shared} && redis-cli --rdb redis.rdb.new && mv redis.rdb.new redis.rdb'
+      --command 'umask 077 && cd ${shared} && redis-cli --rdb new.rdb && mv new.rdb redis-$(date -I).rdb'
     systole service run redis-backup
     ${redis} -h ${address} SET mistake 1`,
   );
@@ -57,7 +57,7 @@ async function restoreRedis(cluster: SystemdCluster): Promise<void> {
     'n2',
     `systole --wait service stop redis
     mv /var/lib/redis/appendonlydir /var/lib/redis/appendonlydir.old
-    install -o redis ${shared}/redis.rdb /var/lib/redis/dump.rdb
+    install -o redis ${shared}/redis-*.rdb /var/lib/redis/dump.rdb
     systole node attribute n2 set redis-server-data-status FORCED
     systole --wait service start redis`,
   );
