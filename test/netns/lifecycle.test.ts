@@ -64,13 +64,11 @@ async function addThirdNode(administrator: Administrator): Promise<void> {
 
 /** The lab's new machine is connected to the old one's IPMI controller. */
 async function replace(administrator: Administrator, node: string, address: string): Promise<void> {
-  const number = administrator.lab.number(node);
-  const own = { n2: node, '10.0.0.12': address, power2: `power${number}`, '10.0.1.12': `10.0.1.${number}` };
-  const [, prepare = '', updateFencing = ''] = manual('nodes', 'Replace a node', own);
+  const [, , prepare = ''] = manual('nodes', 'Replace a node', { n2: node, '10.0.0.12': address });
   const member = otherThan(administrator, node);
   await administrator.run(member, prepare);
   await administrator.newMachine(node, address);
-  await administrator.run(member, updateFencing);
+  await administrator.run(member, 'systole stonith verify');
   await join(administrator, node, address);
 }
 

@@ -1,5 +1,5 @@
 /** Nodes, votes and addresses change from the shell, while the daemons and a service keep running. */
-import { appendFile, readFile } from 'node:fs/promises';
+import { appendFile, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
@@ -24,6 +24,15 @@ const untilQuorum = (lab: Lab, reason: string): Promise<boolean> =>
     20_000,
   );
 
+/** Runs `cluster join` on a blank machine. */
+async function joinAs(lab: Lab, node: string): Promise<void> {
+  const token = (await lab.systole('n1', 'cluster', 'token')).trim();
+  const directory = join(lab.folder, node);
+  const options = ['--node', node, '--address', lab.address(node), '--dir', directory];
+  await lab.machine(node).run(labProgram('systole'), 'cluster', 'join', token, ...options);
+  await appendFile(join(directory, 'systole.yaml'), `state: ${join(directory, 'state')}\n`);
+}
+
 describe('a two-node cluster', skipIf(notHere), () => {
   test('grows to three, changes an address and shrinks to one, without interrupting its service', async () => {
     await using cluster = await openCluster(service, { nodes: ['n1', 'n2'], quorum: { two_node: true } });
@@ -35,15 +44,11 @@ describe('a two-node cluster', skipIf(notHere), () => {
     const before = await readFile(fileOf('n2'), 'utf8');
     expect(await lab.systole('n1', '--dry-run', 'cluster', 'add', 'n3')).toContain('would add n3');
     expect(await readFile(fileOf('n2'), 'utf8')).toBe(before);
-    expect(await lab.systole('n1', 'cluster', 'add', 'n3')).toContain('power can fence n3');
+    expect(await lab.systole('n1', 'cluster', 'add', 'n3', '--trust-fence-devices')).toContain('power can fence n3');
     await untilQuorum(lab, '2 of 2 votes: one is enough with two_node');
 
     await lab.addMachine('n3');
-    const token = (await lab.systole('n1', 'cluster', 'token')).trim();
-    const directory = join(lab.folder, 'n3');
-    const options = ['--node', 'n3', '--address', lab.address('n3'), '--dir', directory];
-    await lab.machine('n3').run(labProgram('systole'), 'cluster', 'join', token, ...options);
-    await appendFile(fileOf('n3'), `state: ${join(directory, 'state')}\n`);
+    await joinAs(lab, 'n3');
     expect(await readFile(fileOf('n3'), 'utf8')).toContain('two_node: auto');
     lab.restartDaemon('n3');
     await untilQuorum(lab, '3 of 3 votes, 2 needed');
@@ -70,6 +75,8 @@ describe('a two-node cluster', skipIf(notHere), () => {
     expect((await lab.daemon('n3').ended).code).toBe(0);
     await untilQuorum(lab, '2 of 2 votes: one is enough with two_node');
 
+    expect((await lab.trySystole('n1', ['cluster', 'add', 'n3'])).stderr).toContain('add n3 --trust-fence-devices');
+
     await lab.systole('n2', '--wait=30', 'cluster', 'stop');
     await lab.settled(['n1']);
     await lab.systole('n1', 'cluster', 'remove', 'n2');
@@ -85,6 +92,31 @@ describe('a two-node cluster', skipIf(notHere), () => {
 });
 
 describe('a three-node cluster', skipIf(notHere), () => {
+  test('replaces a machine only if its fence device is confirmed, and then fails over from the new one', async () => {
+    await using cluster = await openCluster(service.replace('100: n1', '100: n3'));
+    const { lab } = cluster;
+    const replace = ['cluster', 'replace', 'n3', '--drain'];
+    expect(await cluster.runsOn('address')).toBe('n3');
+    const refusal = await lab.trySystole('n1', ['--force', ...replace]);
+    expect(refusal).toMatchObject({ code: 1, stderr: expect.stringContaining('--trust-fence-devices') as string });
+    expect(await cluster.runsOn('address')).toBe('n3');
+
+    await lab.systole('n1', ...replace, '--trust-fence-devices');
+    await lab.powerOff('n3');
+    await rm(join(lab.folder, 'n3'), { recursive: true });
+    await lab.switchOn('n3');
+    await joinAs(lab, 'n3');
+    lab.restartDaemon('n3');
+    await lab.settled(['n1', 'n2', 'n3']);
+    await lab.systole('n1', '--wait=30', 'node', 'online', 'n3');
+    expect(await cluster.runsOn('address')).toBe('n3');
+
+    await lab.signalDaemon('n3', 'SIGKILL');
+    await cluster.runsOn('address', 'n1', 'n3');
+    expect(lab.machine('n3').isOn).toBe(false);
+    expect(cluster.watch.overlaps()).toEqual([]);
+  });
+
   test('runs one procedure at a time, and refuses to forget a node that left a service running', async () => {
     await using cluster = await openCluster(service.replace('100: n1', '100: n3'));
     const { lab } = cluster;

@@ -31,7 +31,7 @@ describe('the cluster settings', skipIf(notHere), () => {
     await Promise.all([stop('n1'), stop('n5')]);
     await lab.settled(['n2', 'n3', 'n4']);
     await lab.systole('n2', 'cluster', 'remove', 'n5');
-    await lab.systole('n3', 'cluster', 'add', 'n6');
+    await lab.systole('n3', 'cluster', 'add', 'n6', '--trust-fence-devices');
     await lab.systole('n4', 'net', 'set', 'link_mode', 'active');
     const { stderr } = await lab.trySystole('n2', ['net', 'set', 'timing.suspect', '1500ms']);
     expect(stderr).toContain('offline nodes get this change when they return: n1, n6');

@@ -38,7 +38,13 @@ describe('two nodes with a disk witness', skipIf(notHere), () => {
     // A drain does not rely on the last periodic check of the witness.
     const disk = join(cluster.lab.folder, 'witness');
     await rename(disk, `${disk}.away`);
-    const drain = await cluster.lab.trySystole(survivor, ['cluster', 'replace', first, '--drain']);
+    const drain = await cluster.lab.trySystole(survivor, [
+      'cluster',
+      'replace',
+      first,
+      '--drain',
+      '--trust-fence-devices',
+    ]);
     expect(drain).toMatchObject({ code: 1, stderr: expect.stringContaining('witness') as string });
     await rename(`${disk}.away`, disk);
     await cluster.lab.powerOff(first);

@@ -31,8 +31,6 @@ test('a cluster grows from one node to three and back, and its service keeps run
   const totals = lines.flatMap((line) => /n1 +quorum held: \d of (\d) votes/u.exec(line)?.[1] ?? []);
   expect(totals.filter((total, index) => total !== totals[index - 1])).toEqual(['1', '2', '3', '2', '1']);
   expect(lines.filter((line) => line.includes('agent start of web0'))).toHaveLength(1);
-  // The operator runs this only for a device that the replacement has distrusted.
-  expect(lines).toContainEqual(expect.stringMatching(/stonith trust \S+ n2/u));
 });
 
 test('removing one of three nodes enables two-node mode', () => {

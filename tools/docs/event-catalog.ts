@@ -58,7 +58,7 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'dns.failed': 'A host name cannot be resolved.',
   'dns.works': 'All host names resolve again.',
   'fencing.distrusted':
-    'A node kept running after a device reported that it was fenced, or its machine was replaced. The device is no longer used for it.',
+    'A node kept running after a device reported that it was fenced. The device is no longer used for it.',
   'fencing.failed': 'Fencing failed.',
   'fencing.late': 'A distrusted device reset its node shortly after reporting success, and is used again.',
   'fencing.ok': 'Fencing succeeded.',

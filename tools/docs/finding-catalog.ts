@@ -40,7 +40,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'disk.unread': 'A node cannot read a shared fencing disk. Run `systole sbd status`.',
   'dns.failed': 'A node cannot resolve a host name, and uses its last known address.',
   'fencing.distrusted':
-    'A node kept running after a device reported that it was fenced, or its machine was replaced. The device is no longer used for it.',
+    'A node kept running after a device reported that it was fenced. The device is no longer used for it.',
   'fencing.done': 'A node was recently fenced.',
   'fencing.failed': 'A node could not be fenced. Run `systole stonith verify`.',
   'fencing.poweringOn': 'A fenced node is being powered on again. Recovery does not wait for this.',

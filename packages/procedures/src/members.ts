@@ -31,7 +31,7 @@ export interface MemberPlan {
 
 export const twoNodeMode = { type: 'setQuorum', settings: { two_node: 'auto' } } as const;
 
-function claimOf({ kind, node, addresses, mayDrain }: MemberRequest): Claim {
+export function claimOf({ kind, node, addresses, mayDrain }: MemberRequest): Claim {
   const words = [node, ...addresses].map((word) => sh`${word}`);
   return { kind, node, command: ['cluster', kind, ...words, ...(mayDrain ? ['--drain'] : [])].join(' ') };
 }

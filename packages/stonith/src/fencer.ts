@@ -105,8 +105,8 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
         this.#context.emit({ type: 'deviceTrusted', requestId: input.requestId, wasDistrusted });
         break;
       }
-      case 'machineReplaced':
-        this.#provider.trust.machineReplaced(input.target);
+      case 'machineRetired':
+        this.#provider.trust.machineRetired(input.target);
         break;
       case 'restoreAgents':
         this.#orphanedAgents.restore(input.processes);

@@ -174,43 +174,40 @@ test('a stored device for one machine that lists two nodes is used for neither',
   expect(fencers.actions).toEqual([]);
 });
 
-describe('after a machine is replaced', () => {
-  const unusable = (fencers: VirtualFencers): readonly string[] =>
-    fencers
-      .fencer('beta')
-      .assessment()
-      .unusable.map(({ device: id, target }) => `${id} ${target}`);
-
-  function replaced(...devices: readonly FenceDevice[]): VirtualFencers {
-    const fencers = cluster(...devices);
-    fencers.give('alpha', { type: 'machineReplaced', target: 'gamma' });
+describe("after a node's machine is retired", () => {
+  function retire(fencers: VirtualFencers): void {
+    fencers.give('alpha', { type: 'machineRetired', target: 'gamma' });
     fencers.run();
-    return fencers;
   }
 
-  test('its power device does not confirm the fencing of the new one', () => {
-    expect(fenceUnreachable(replaced(first))).toMatchObject({
-      outcome: 'noDevice',
-      reason: expect.stringContaining('first was configured for the machine that gamma has replaced') as string,
-    });
+  function boot(fencers: VirtualFencers): void {
+    fencers.reboot('gamma');
+    fencers.devices(first);
+    rejoin(fencers);
+  }
+
+  test('its proof is discarded, and its device fences the new machine', () => {
+    const fencers = cluster(first);
+    fenceUnreachable(fencers);
+    boot(fencers);
+    retire(fencers);
+    expect(fencers.fencer('beta').assessment().proofs).toEqual([]);
+    expect(fenceUnreachable(fencers)).toMatchObject({ outcome: 'ok', devices: ['first'] });
   });
 
-  test('the device is used again with another address', () => {
-    const fencers = replaced(first);
-    fencers.devices({ ...first, parameters: { ...first.parameters, ip: '10.0.0.3' } });
-    expect(fenceUnreachable(fencers)).toMatchObject({ outcome: 'ok' });
+  test("the new machine's boot does not prove the fencing of the old one", () => {
+    const fencers = cluster(first);
+    fenceUnreachable(fencers);
+    retire(fencers);
+    boot(fencers);
+    expect(fencers.fencer('beta').assessment()).toMatchObject({ proofs: [], unusable: [] });
   });
 
-  test('the device is used again if an operator trusts it', () => {
-    const fencers = replaced(first);
-    fencers.give('beta', { type: 'trustDevice', requestId: 't', device: 'first', target: 'gamma' });
-    fencers.run();
-    expect(fenceUnreachable(fencers)).toMatchObject({ outcome: 'ok' });
-  });
-
-  test('other nodes, and devices that find a node by its storage, are not affected', () => {
-    const shared = device('pdu', 'fence_a', { pcmk_host_map: 'beta:1;gamma:2' });
-    const storage = device('keys', 'fence_fabric', { pcmk_host_list: 'gamma' });
-    expect(unusable(replaced(shared, storage))).toEqual(['pdu gamma']);
+  test('a device that reported a false success stays distrusted', () => {
+    const fencers = cluster(first);
+    fenceUnreachable(fencers);
+    rejoin(fencers);
+    retire(fencers);
+    expect(fencers.fencer('beta').assessment().unusable).toMatchObject([{ kind: 'distrusted', device: 'first' }]);
   });
 });

@@ -19,7 +19,7 @@ async function drain(
   const killAfterMs = random.chance(0.5) ? random.between(500, 5000) : COMMAND_MAX_MS;
   if (!from.machine.isOn) return;
   allow.nodeIsDrained(target.name);
-  const words = ['cluster', 'replace', target.name, '--drain'];
+  const words = ['cluster', 'replace', target.name, '--drain', '--trust-fence-devices'];
   const shell = cluster.lab.startSystole(from.name, words, (line) =>
     report.log(`${from.name} SHELL ${words.join(' ')}: ${line}`),
   );

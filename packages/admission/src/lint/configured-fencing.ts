@@ -1,7 +1,14 @@
 /** Reads the fence devices and their targets for the configuration checks. Values that depend on a rule are left out. */
-import { allPrimitives, type Configuration, nodesOutside, templatesIn, unconditionalValues } from '@systole/cib';
+import {
+  allPrimitives,
+  type Configuration,
+  isFenceHost,
+  nodesOutside,
+  templatesIn,
+  unconditionalValues,
+} from '@systole/cib';
 import type { FencerNode } from '@systole/stonith';
-import { type DeviceDefinition, withImpliedHost } from '@systole/stonith/devices';
+import { type DeviceDefinition, familyOf, withImpliedHost } from '@systole/stonith/devices';
 
 export function configuredDevices(configuration: Configuration): readonly DeviceDefinition[] {
   const { resources } = configuration;
@@ -14,6 +21,13 @@ export function configuredDevices(configuration: Configuration): readonly Device
     return [withImpliedHost({ id, agent, parameters: Object.fromEntries(values) }, configuration)];
   });
 }
+
+/** The ids of the node's devices that find its machine by an address or a plug, which can outlast that machine. */
+export const machineBoundDevices = (configuration: Configuration, node: string): readonly string[] =>
+  configuredDevices(configuration)
+    .filter(({ parameters }) => isFenceHost(parameters, node))
+    .filter(({ agent }) => !['storage', 'passive'].includes(familyOf(agent) ?? ''))
+    .map(({ id }) => id);
 
 /** Guest nodes are left out, because they are fenced by restarting their resource. */
 export function fenceTargets(configuration: Configuration): readonly FencerNode[] {

@@ -4,6 +4,12 @@ export const drainOptions = [
   ['--drain', 'if the node is online, move its resources away and stop its daemon first'],
 ] as const;
 
+export const addOptions = [
+  ['--trust-fence-devices', "confirm that the node's existing fence devices control the machine that will join"],
+] as const;
+
+export const replaceOptions = [...drainOptions, ...addOptions] as const;
+
 export const addressOptions = [
   ['--link N', 'link to change; required if there are several'],
   ['--port N', 'UDP port of the temporary link, which the firewall must allow (default: 5406)'],

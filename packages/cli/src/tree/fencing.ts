@@ -81,8 +81,8 @@ export const fence: Level = {
       summary: 'use a distrusted fence device for a node again',
       safety: 'override',
       details:
-        'A device is distrusted if a node keeps running after the device has reported that it is off, and after "cluster replace". ' +
-        "Changing the device's address or plug ends that. Use this command if it controls the right machine without such a change.",
+        'A device is distrusted if a node keeps running after the device has reported that it is off. Correcting the ' +
+        "device's address or plug ends that. Use this command if you have corrected the cabling or the device instead.",
       arguments: [one('DEVICE', 'primitive'), one('NODE', 'node')],
       needsCluster: true,
       run: async (context, args) => (await fencingCommands()).trustDevice(context, args),

@@ -1,6 +1,6 @@
 /** The commands of the `cluster` and `quorum` levels that change the nodes and votes of a running cluster. */
 import { any, type Command, type Level, many, one, optional } from '../interpreter/command-tree.ts';
-import { addDeviceOptions, addressOptions, drainOptions } from '../options/members.ts';
+import { addDeviceOptions, addOptions, addressOptions, drainOptions, replaceOptions } from '../options/members.ts';
 
 const members = () => import('../commands/cluster/members.ts');
 const quorumSettings = () => import('../commands/quorum/settings.ts');
@@ -8,19 +8,26 @@ const quorumSettings = () => import('../commands/quorum/settings.ts');
 const online =
   'All nodes must be online. No service is interrupted. If the command is interrupted, repeat it on the same node.';
 
+const fenceDevices =
+  'If a power or fabric fence device is already configured for the node, the command asks whether it controls the ' +
+  'machine that will join. Without a terminal, it requires --trust-fence-devices.';
+
 export const memberCommands: readonly Command[] = [
   {
     word: 'add',
     needsCluster: true,
     summary: 'add a node to the running cluster',
     safety: { simulatedAs: 'procedure add' },
+    usage: ['NODE [ADDRESS …] [--trust-fence-devices]'],
     details:
       'Run this on an existing node, and then "cluster join" on the new machine. The node starts in standby, and ' +
       'its vote counts once it has joined. Give one address per link; they are required for unicast links.\n\n' +
       'Two-node mode ends when a third node joins. When a second node is added and fencing is enabled, two-node ' +
-      'mode is enabled. Nodes that are offline learn of the new one when they return.',
+      `mode is enabled. Nodes that are offline learn of the new one when they return.\n\n${fenceDevices}`,
+    options: addOptions,
     examples: ['systole cluster add n3 10.0.0.3'],
     arguments: [one('NODE', 'text'), any('ADDRESS', 'text')],
+    isRaw: true,
     run: async (context, args) => (await members()).add(context, args),
   },
   {
@@ -28,11 +35,12 @@ export const memberCommands: readonly Command[] = [
     needsCluster: true,
     summary: 'prepare to replace the machine of a node, keeping its name',
     safety: { simulatedAs: 'procedure replace' },
-    usage: ['NODE [ADDRESS …] [--drain]'],
+    usage: ['NODE [ADDRESS …] [--drain] [--trust-fence-devices]'],
     details:
       'Run this on another node, and then "cluster join" on the new machine. The node must be offline, unless you use ' +
-      '--drain. It stays in standby until "node online". With unicast, give the new addresses if they change, one per link.',
-    options: drainOptions,
+      '--drain. It stays in standby until "node online". With unicast, give the new addresses if they change, one per link.\n\n' +
+      fenceDevices,
+    options: replaceOptions,
     examples: ['systole cluster replace n2 10.0.0.12 --drain'],
     arguments: [one('NODE', 'node'), any('ADDRESS', 'text')],
     isRaw: true,

@@ -9,7 +9,7 @@ import type { FindingFacts } from './facts.ts';
 export const fixOf = (unusable: UnusableDevice): string =>
   unusable.kind === 'sharedOutlet'
     ? unusable.fix
-    : `correct the address or plug of ${unusable.device}; if it controls the right machine by now, run: ${sh`systole stonith trust ${unusable.device} ${unusable.target}`}`;
+    : `correct the address or plug of ${unusable.device}; if you have corrected the cabling or the device instead, run: ${sh`systole stonith trust ${unusable.device} ${unusable.target}`}`;
 
 export function fenceDeviceFindings(report: StatusReport, { fencing }: FindingFacts): readonly StatusFinding[] {
   if (fencing === undefined) return [];
@@ -29,7 +29,7 @@ function unusableFinding(same: readonly UnusableDevice[]): readonly StatusFindin
   const { device, target, reason: text } = first;
   const rest = { level: 'error', text, advice: fixOf(first), cures: [] } as const;
   if (first.kind === 'distrusted') {
-    const cause = `it may control ${first.isReplaced === true ? 'the old' : 'another'} machine, and is no longer used for ${target}`;
+    const cause = `it may control another machine, and is no longer used for ${target}`;
     return [{ ...rest, code: 'fencing.distrusted', cause, since: first.since, about: { node: target } }];
   }
   const cause = `until this is corrected, it is not used to fence ${listed(same.map((one) => one.target))}`;

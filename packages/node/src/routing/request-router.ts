@@ -77,9 +77,9 @@ export class RequestRouter {
       case 'changeNetwork': {
         const { change, isDryRun = false } = request;
         const { kind, node } = this.#parts.crm.cib.status.procedure ?? {};
-        // This comes first, so that no machine can join under the name while the old devices are trusted.
-        if (change.type === 'addNode' && !isDryRun && isQuorate && kind === 'replace' && node === change.name)
-          enqueue({ for: 'stonith', input: { type: 'machineReplaced', target: node } });
+        const isReplaced = change.type === 'addNode' && kind === 'replace' && node === change.name;
+        if ((isReplaced || change.type === 'removeNode') && !isDryRun && isQuorate)
+          enqueue({ for: 'stonith', input: { type: 'machineRetired', target: change.name } });
         this.#changeSettings({ type: 'request', requestId, change, isQuorate, isDryRun });
         break;
       }

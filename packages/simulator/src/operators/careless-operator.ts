@@ -150,7 +150,6 @@ export class CarelessOperator {
       case 'replace': {
         const request = { kind, node, mayDrain: kind === 'replace' };
         if (!(yield* this.#roster.changeMember(terminal, request, { ...options, progress }))) return false;
-        yield* terminal.trustReplacedDevices();
         // The manual says to power the old machine off. This operator would notice if it had rejoined meanwhile.
         if (terminal.seen === undefined || isOnline(terminal.seen, name)) return true;
         see({ type: 'roster', machine: node, step: 'adding' });
@@ -297,7 +296,6 @@ export class CarelessOperator {
       text: JSON.stringify(settings),
       steps: terminal.changeSettings(settings),
     });
-    if (terminal.replacedDevices.length > 0) return { text: 'stonith trust', steps: terminal.trustReplacedDevices() };
     const { procedure } = seen.cib.status;
     if (procedure !== undefined) {
       const node = machines.all.find(({ name }) => name === procedure.node)?.id ?? 0;

@@ -88,7 +88,6 @@ export class MemberChanges {
       case 'replaceMember':
         if (this.#members.has(command.node) && size > 1) {
           yield* this.#takeOut('replace', command.node, command.exit);
-          yield* this.#repeat((terminal) => terminal.trustReplacedDevices());
           yield* this.#join(command.node, command.isTokenOld === true);
         }
         break;

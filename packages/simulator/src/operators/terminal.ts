@@ -148,20 +148,6 @@ export class Terminal {
     return typeof loss === 'string' ? undefined : loss;
   }
 
-  /** The devices that are distrusted because a machine was replaced. */
-  get replacedDevices(): readonly { readonly device: string; readonly target: string }[] {
-    const { unusable = [] } = this.#node?.fencingAssessment ?? {};
-    return unusable.filter((one) => one.kind === 'distrusted' && one.isReplaced === true);
-  }
-
-  /** `stonith trust` for each of them, because a new simulated machine takes the old one's outlet. */
-  *trustReplacedDevices(): Procedure<boolean> {
-    for (const { device, target } of this.replacedDevices)
-      if (!(yield* this.request(`stonith trust ${device} ${target}`, { type: 'trustDevice', device, target })))
-        return false;
-    return this.seen?.status.quorate === true;
-  }
-
   /** `node online`. */
   *online(name: string): Procedure<boolean> {
     const cib = this.#node?.cib;

@@ -194,9 +194,9 @@ export interface TrustDevice {
   readonly target: string;
 }
 
-/** Another machine is about to take the node's name. Distrusts the devices of the old one, on every node. */
-export interface MachineReplaced {
-  readonly type: 'machineReplaced';
+/** The node is being removed or replaced. Discards the proof of its fencing, on every node. */
+export interface MachineRetired {
+  readonly type: 'machineRetired';
   readonly target: string;
 }
 
@@ -235,7 +235,7 @@ export type StonithInput =
   | FindDevices
   | CleanHistory
   | TrustDevice
-  | MachineReplaced
+  | MachineRetired
   | RestoreHistory
   | RestoreAgents
   | PeerMessage

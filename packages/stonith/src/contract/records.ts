@@ -43,7 +43,7 @@ export interface PowerOn {
  * - `rejected`: the target kept responding, so the fencing was not accepted.
  * - `inconclusive`: nothing follows from the claim.
  * - `proven`: the target has returned with a new boot.
- * - `distrusted`: the target is still in the boot that the device claimed to have ended, or its machine was replaced.
+ * - `distrusted`: the target is still in the boot that the device claimed to have ended.
  */
 export const deviceRecordStates = ['claimed', 'doubted', 'rejected', 'inconclusive', 'proven', 'distrusted'] as const;
 
@@ -54,7 +54,7 @@ export interface DeviceRecord {
   /** Increases with each claim, so that the newest record does not depend on clocks. */
   readonly serial: number;
   readonly state: (typeof deviceRecordStates)[number];
-  /** The target's boot when the fencing began. Empty if the record is of a replacement. */
+  /** The target's boot when the fencing began. */
   readonly boot: string;
   /** Whether the device's success means that the machine has lost power. */
   readonly cutsPower: boolean;
@@ -75,7 +75,7 @@ export interface FencingRecords {
 
 /** Why a device is not used for a node that it is configured for. */
 export type UnusableDevice = { readonly device: string; readonly target: string; readonly reason: string } & (
-  | { readonly kind: 'distrusted'; readonly since: Epoch; readonly isReplaced?: true }
+  | { readonly kind: 'distrusted'; readonly since: Epoch }
   | { readonly kind: 'sharedOutlet'; readonly fix: string }
 );
 

@@ -8,8 +8,6 @@
  *
  * A device may also report success before it acts. If its target reboots shortly afterwards for no other known reason,
  * the device is used again, but is not proven.
- *
- * When a node's machine is replaced, its devices still switch the old one. They are distrusted from the start.
  */
 import { isFenceHost, md5 } from '@systole/cib';
 import { byCodeUnit, idMaker, type Instant, sameName, sortedEntries } from '@systole/kernel';
@@ -22,7 +20,7 @@ import {
   type UnusableDevice,
 } from '../contract/records.ts';
 import type { Catalog } from './catalog.ts';
-import { effectOf, mustEndBoot } from './device-effect.ts';
+import { mustEndBoot } from './device-effect.ts';
 import { needsReader, remappedAction } from './device.ts';
 import { outletsOf, sharedOutlets } from './outlets.ts';
 import { levelsFor } from './topology.ts';
@@ -46,13 +44,8 @@ const keyOf = ({ target, device }: Pick<DeviceRecord, 'target' | 'device'>): str
 const supersedes = (a: DeviceRecord, b: DeviceRecord): boolean =>
   (a.serial - b.serial || deviceRecordStates.indexOf(a.state) - deviceRecordStates.indexOf(b.state) || a.at - b.at) > 0;
 
-/** No claim was made about a machine that has yet to join, so its record names no boot. */
-const noBoot = '';
-
-const distrustReason = ({ device, target, boot }: DeviceRecord): string =>
-  boot === noBoot
-    ? `${device} was configured for the machine that ${target} has replaced`
-    : `${device} reported that it had fenced ${target}, but ${target} kept running without a reboot`;
+const distrustReason = ({ device, target }: DeviceRecord): string =>
+  `${device} reported that it had fenced ${target}, but ${target} kept running without a reboot`;
 
 export class DeviceTrust {
   readonly #context: FencerContext;
@@ -112,14 +105,7 @@ export class DeviceTrust {
       .filter((one) => one.state === 'distrusted' && one.outletDigest === this.#describe(one)?.outletDigest)
       .map((record) => {
         const { target, device, at: since } = record;
-        return {
-          kind: 'distrusted',
-          target,
-          device,
-          since,
-          reason: distrustReason(record),
-          ...(record.boot === noBoot && { isReplaced: true }),
-        };
+        return { kind: 'distrusted', target, device, since, reason: distrustReason(record) };
       });
   }
 
@@ -241,28 +227,16 @@ export class DeviceTrust {
     this.#judge();
   }
 
-  /** Voids all evidence about the old machine, and distrusts the devices that would switch it. */
-  machineReplaced(target: string): void {
-    const switches = this.#catalog
-      .all()
-      .filter(({ config }) => isFenceHost(config.parameters, target))
-      .filter((one) => effectOf(one.config, this.#catalog.description(one)) !== 'indirect')
-      .map(({ config }) => config.id);
-    const recorded = this.all().flatMap((one) => (sameName(one.target, target) ? one.device : []));
-    const at = this.#context.options.wallClock();
-    const records = [...new Set([...switches, ...recorded])].flatMap((device): readonly DeviceRecord[] => {
-      const key = keyOf({ target, device });
-      const known = this.#records.get(key);
-      const facts = this.#describe({ target, device }) ?? known;
-      if (facts === undefined) return [];
-      this.#undisputed.delete(key);
-      this.#lostAfterMs.delete(key);
-      const { cutsPower, digest, outletDigest } = facts;
-      const state = switches.includes(device) ? 'distrusted' : 'inconclusive';
-      const serial = (known?.serial ?? 0) + 1;
-      return [{ target, device, serial, state, boot: noBoot, at, cutsPower, digest, outletDigest }];
-    });
-    this.#publish(records);
+  /** Discards the proofs and open claims about a node, which say nothing about the next machine of that name. */
+  machineRetired(target: string): void {
+    const records = this.all().filter((one) => sameName(one.target, target) && one.state !== 'distrusted');
+    this.#publish(
+      records.map(({ provenAt: _void, ...record }) => ({
+        ...record,
+        serial: record.serial + 1,
+        state: 'inconclusive',
+      })),
+    );
   }
 
   /** Ends the distrust of a device for a node. Returns false if there was none. */

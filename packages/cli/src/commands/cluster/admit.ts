@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream';
 import { allPrimitives, type Configuration, fenceDevicesIn } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
 import { endStandby } from '@systole/language/edits/edits';
-import { changeMember } from '@systole/procedures/members';
+import { changeMember, claimOf } from '@systole/procedures/members';
 import { isOnline } from '@systole/procedures/run';
 import { inviteOptions } from '../../options/cluster.ts';
 import { changeConfiguration } from '../../shell/change.ts';
@@ -16,6 +16,7 @@ import { DryRunStop } from '../../shell/dry-run.ts';
 import { nodeFilePath } from '../../shell/node-file.ts';
 import { clusterSettings, execute, startRun } from '../../shell/procedure.ts';
 import { contactWith, Conversation, type Exchanges, type Request } from './enrollment.ts';
+import { confirmFenceDevices } from './fence-confirmation.ts';
 import { firewallAdvice, localFirewallRules } from './firewall.ts';
 import { newInvitation, readLifetime, readPort, writeInvitation } from './invitation.ts';
 import { hostOf, type NodeFiles, PORT, readNode, tokenOf, watchdogOf, writeToken } from './join-token.ts';
@@ -125,9 +126,11 @@ class Admission {
         'refused',
         sh`the cluster already has a node named ${listed.name}; choose another name with --node NAME. If this machine replaces it, first run this on ${status.node}: systole cluster replace ${listed.name}`,
       );
+    const request = { kind: 'add', node, addresses, mayDrain: false } as const;
+    if (listed === undefined) await confirmFenceDevices(context, node, claimOf(request).command);
     this.#node = node;
     this.#isPending = listed === undefined;
-    await execute(context, changeMember(startRun(context), { kind: 'add', node, addresses, mayDrain: false }));
+    await execute(context, changeMember(startRun(context), request));
     const files = await readNode(file);
     const token = writeToken({ ...tokenOf(files), ...watchdogOf(files), isEstablished: true });
     const online = status.nodes.filter(({ kind, state }) => kind === 'member' && state === 'online');

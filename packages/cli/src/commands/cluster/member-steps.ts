@@ -39,7 +39,7 @@ export function stepsToJoin(change: MemberChange, addresses: readonly string[], 
     ...(quorum.device === 'disk' && !isReplacement
       ? ['Give it a slot on the witness disk: systoled --config /etc/systole/systole.yaml --make-witness']
       : []),
-    ...fenceDeviceSteps(change, isReplacement),
+    ...fenceDeviceSteps(change),
     'Print a join token on this node: systole cluster token',
     `On ${node}, run: systole cluster join TOKEN --node ${node}${isOverCorosync ? '' : ` --address ${address}`}`,
     ...(usesWatchdog(configuration)
@@ -74,7 +74,7 @@ export function notesAfterJoin(joined: Omit<MemberChange, 'pair'>, isInStandby: 
     ? 'Watchdog fencing is active.'
     : 'Stateless services need no fencing. Before you add a service that stores data, set it up: docs/how-to/fencing.md';
   return [
-    ...(hasDevices ? fenceDeviceSteps(change, false) : isPair ? [] : [fencing]),
+    ...(hasDevices ? fenceDeviceSteps(change) : isPair ? [] : [fencing]),
     ...secretSteps(change),
     ...pairSteps(change),
     ...(isInStandby
@@ -98,7 +98,7 @@ const usesWatchdog = (configuration: Configuration): boolean =>
   clusterOption(configuration, 'fencing-watchdog-timeout') !== 0;
 
 /** These come before the node joins, because the loss of a member that cannot be fenced blocks all recovery. */
-function fenceDeviceSteps({ node, configuration }: MemberChange, isReplacement: boolean): readonly string[] {
+function fenceDeviceSteps({ node, configuration }: MemberChange): readonly string[] {
   if (!clusterOption(configuration, 'fencing-enabled')) return [];
   const devices = configuredDevices(configuration);
   const own = devices.filter(({ parameters }) => isFenceHost(parameters, node)).map(({ id }) => id);
@@ -107,12 +107,7 @@ function fenceDeviceSteps({ node, configuration }: MemberChange, isReplacement: 
     return devices.length === 0 && usesWatchdog(configuration)
       ? []
       : [`Set up a fence device for ${node}, and check it: ${check}`];
-  return isReplacement
-    ? own.map(
-        (id) =>
-          `Make sure that ${id} controls the new machine: change its address or plug, or run systole stonith trust ${id} ${node} if they stay the same. Then check it: ${check}`,
-      )
-    : [`Make sure that ${own.join(', ')} can fence ${node}: ${check}`];
+  return [`Make sure that ${own.join(', ')} can fence ${node}: ${check}`];
 }
 
 /** `configuration` no longer contains the node. */

@@ -4,13 +4,14 @@ import { SystoleError } from '@systole/kernel';
 import { cancel as cancelProcedure } from '@systole/procedures/cancel';
 import {
   changeMember,
+  claimOf,
   type MemberPlan,
   type MemberRequest,
   planMemberChange,
   twoNodeMode,
 } from '@systole/procedures/members';
 import { noNode } from '@systole/language/edits/operation';
-import { drainOptions } from '../../options/members.ts';
+import { addOptions, drainOptions, replaceOptions } from '../../options/members.ts';
 import { changeConfiguration } from '../../shell/change.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
@@ -20,25 +21,38 @@ import { warnOfLowerResilience } from '../../shell/resilience.ts';
 import { needNoKills } from '../../shell/kills.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
 import { remainingSteps } from './cluster-settings.ts';
+import { confirmFenceDevices } from './fence-confirmation.ts';
 import { bothNeededStep, checkNodeName, stepsAfterRemoval, stepsToJoin } from './member-steps.ts';
 import { procedureToCancel } from './procedure-to-cancel.ts';
 
-function readRequest(kind: MemberRequest['kind'], args: readonly string[]): MemberRequest {
-  const { values, positionals } = readCommandOptions(args, drainOptions, { allowPositionals: true });
+const optionsOf = { add: addOptions, replace: replaceOptions, remove: drainOptions };
+
+function readRequest(
+  kind: MemberRequest['kind'],
+  args: readonly string[],
+): MemberRequest & { readonly trustsDevices: boolean } {
+  const table: readonly (typeof replaceOptions)[number][] = optionsOf[kind];
+  const { values, positionals } = readCommandOptions(args, table, { allowPositionals: true });
   const [node, ...addresses] = positionals;
   if (node === undefined) throw new UsageError('missing argument NODE');
-  return { kind, node, addresses, mayDrain: values.drain === true };
+  return {
+    kind,
+    node,
+    addresses,
+    mayDrain: values.drain === true,
+    trustsDevices: values['trust-fence-devices'] === true,
+  };
 }
 
-export const add = (context: Context, [node = '', ...addresses]: readonly string[]): Promise<void> =>
-  prepareJoin(context, { kind: 'add', node, addresses, mayDrain: false });
+export const add = (context: Context, args: readonly string[]): Promise<void> => prepareJoin(context, 'add', args);
 
 export const replace = (context: Context, args: readonly string[]): Promise<void> =>
-  prepareJoin(context, readRequest('replace', args));
+  prepareJoin(context, 'replace', args);
 
-async function prepareJoin(context: Context, request: MemberRequest): Promise<void> {
+async function prepareJoin(context: Context, kind: 'add' | 'replace', args: readonly string[]): Promise<void> {
+  const { trustsDevices, ...request } = readRequest(kind, args);
   const { node, addresses } = request;
-  const isReplacement = request.kind === 'replace';
+  const isReplacement = kind === 'replace';
   checkNodeName(node);
   const { links } = await clusterSettings(context);
   if (addresses.length > 0 && addresses.length !== links.length)
@@ -46,6 +60,7 @@ async function prepareJoin(context: Context, request: MemberRequest): Promise<vo
 
   const run = startRun(context);
   const plan = await execute(context, planMemberChange(run, request));
+  if (!trustsDevices) await confirmFenceDevices(context, node, claimOf(request).command);
   if (plan.drain !== undefined) await warnOfLowerResilience(context, { stoppedNode: node });
   if (!(await agreesToDrain(context, node, plan, 'prepare for its replacement'))) return;
   if (context.options.isDryRun) {

@@ -32,11 +32,11 @@ test('a new node gets its fence device before it joins', () => {
   ]);
 });
 
-test('a replacement needs its fence device updated, and its vote back', () => {
+test('a replacement needs its fence device checked, and its vote back', () => {
   const members = [{ name: 'n3', isOnline: false, votes: 0, addresses: {} }];
   const change = changeOf(device('power3', 'pcmk_host_list=n3'), { settings: { ...settings, members } });
   const steps = stepsToJoin(change, [], true).join('\n');
-  expect(steps).toContain('power3 controls the new machine');
+  expect(steps).toContain('power3 can fence n3');
   expect(steps).toContain('systole quorum votes n3=1');
 });
 
