@@ -62,6 +62,7 @@ describe('the Ansible role', skipIf(reason), () => {
           systole_cluster_name: 'web',
           systole_package: debianPackage,
           systole_unicast: true,
+          systole_trust_fence_devices: true,
           systole_configuration: configuration(interval, lab.power.socketPath, hasFencing),
           systole_stack: stack,
         };

@@ -14,6 +14,8 @@ systole_create: auto
 # This host's node name, and its address for cluster traffic.
 systole_node: '{{ inventory_hostname_short }}'
 systole_address: '{{ ansible_default_ipv4.address }}'
+# Confirm that the fence devices that are already configured for this host's name control it. Adding it fails otherwise.
+systole_trust_fence_devices: false
 
 # The following three apply only when the cluster is created.
 # Use unicast instead of multicast.

@@ -16,7 +16,9 @@
 
     - name: Add the node in standby
       ansible.builtin.command:
-        argv: [systole, cluster, add, '{{ systole_node }}', '{{ systole_address }}']
+        argv: >-
+          {{ ['systole', 'cluster', 'add', systole_node, systole_address]
+             + (['--trust-fence-devices'] if systole_trust_fence_devices | bool else []) }}
       delegate_to: '{{ systole_first }}'
       changed_when: true
 
