@@ -88,7 +88,7 @@ const assignments = (facts: VolumeFacts): string =>
 const script = `. "$1"
 decide() {
   verdicts=''
-  for rule in has_current_data may_be_primary must_claim_for_promotion may_release may_acknowledge_claim must_block_port; do
+  for rule in has_current_data may_be_primary must_claim_for_promotion may_release may_acknowledge_claim must_block_port has_lost_target; do
     if $rule; then verdicts="$verdicts true"; else verdicts="$verdicts false"; fi
   done
   choose_step
@@ -125,6 +125,7 @@ test('for every combination of facts', () => {
       rules.mayRelease(facts),
       rules.mayAcknowledgeClaim(facts),
       rules.mustBlockPort(facts),
+      rules.hasLostTarget(facts),
       rules.chooseStep(facts) ?? '',
     ].join(' '),
   );

@@ -50,6 +50,11 @@ must_correct_peer_stale() {
 	if [ -n "$peer_stale" ]; then peer_is_current; else [ "$role $suspended" = 'Primary no' ] && ! is_connected; fi
 }
 
+# Whether the peer has left a resynchronization, which may have ended first.
+has_lost_target() {
+	[ "$disk" = UpToDate ] && { ! is_connected || [ "$peer_disk" = Diskless ]; }
+}
+
 # A comparison has found blocks that differ. That does not show which copy is wrong, so either may still be the primary.
 peer_differs() {
 	[ "$disk" = UpToDate ] && peer_is_current && [ "$unsynced_kib" != 0 ]

@@ -48,6 +48,8 @@ agent_resync_source() {
 	# Without its disk, this node is already using the peer's outdated copy. A refusal makes DRBD drop the connection.
 	{ read_state_in_handler && has_disk; } || decline "resynchronization canceled: this copy is no longer readable"
 	forget peer-stale
+	save_writes_since_resync
+	true >"$runtime/resync-begun"
 }
 
 # Runs before the peer overwrites parts of this copy. DRBD reconnects by itself, also in a machine that has been restored with its

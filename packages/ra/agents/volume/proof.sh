@@ -42,6 +42,21 @@ note_shared_position() {
 	fi
 }
 
+# A resynchronization can end, and its target can leave, between two monitors. No shared position then makes a claim save the last writes.
+follow_resync() {
+	if peer_is_current; then
+		forget resync-begun
+	elif has_lost_target; then
+		[ "$peer_disk" != Inconsistent ] || forget resync-begun
+		save_writes_since_resync
+	fi
+}
+
+save_writes_since_resync() {
+	[ -e "$runtime/resync-begun" ] || return 0
+	if save_recent_writes 9>&-; then forget resync-begun; else log "cannot write $recent_writes_file"; fi
+}
+
 # Corrects `peer_stale` from what this monitor sees. That may be older than a handler's claim, so it looks again under the lock.
 note_peer_state() {
 	! must_correct_peer_stale || with_record_lock correct_peer_stale || log "cannot update $runtime/peer-stale"

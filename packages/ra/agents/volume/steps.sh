@@ -271,6 +271,7 @@ converge() {
 	update_configuration
 	refresh_quorum_mode
 	note_shared_position
+	follow_resync
 	note_peer_state
 	keep_differences || log "cannot exchange the reports on the differing blocks with $peer"
 	advance || return 0

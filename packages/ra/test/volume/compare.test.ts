@@ -90,6 +90,27 @@ describe('when the peer has returned', () => {
     expect([verified(calls).filter((range) => range === '0-256'), node.cluster.holder]).toEqual([['0-256'], '']);
   });
 
+  const resyncing = { ...inSync, replication: 'WFBitMapS', peerDisk: 'Outdated' };
+
+  test.for([
+    ['stays', inSync, 'monitor', []],
+    ['is still incomplete when it leaves', { ...disconnected, peerDisk: 'Inconsistent' }, 'monitor', []],
+    ['leaves', { ...disconnected, peerDisk: 'Outdated' }, 'monitor', ['48-52']],
+    ['loses its disk', { ...inSync, peerDisk: 'Diskless' }, 'monitor', ['48-52']],
+    ['leaves and returns', resyncing, 'handler', ['48-52']],
+  ] as const)(
+    'the writes after a resynchronization are compared as needed, if the peer %s',
+    ([, drbd, next, ranges]) => {
+      const node = secondary().set({ drbd: { ...resyncing, role: 'Primary' } });
+      writeActivityLog(node, [12]);
+      node.handler('before-resync-source');
+      node.set({ drbd: { ...drbd, role: 'Primary' } });
+      if (next === 'monitor') node.run('monitor');
+      else node.handler('before-resync-source');
+      expect(verified(node.set({ drbd: { ...inSync, role: 'Primary' } }).run('monitor').calls)).toEqual(ranges);
+    },
+  );
+
   test('everything is compared if the activity log is unreadable', () => {
     expect(verified(returned().run('monitor').calls)).toEqual(['0-64']);
   });

@@ -27,7 +27,7 @@ import {
   reportFrom,
   scoreAttribute,
 } from './copy-evidence.ts';
-import { downState, type Drbd } from './drbd.ts';
+import { type DeviceState, downState, type Drbd } from './drbd.ts';
 import { isPeerCurrent, type VolumeFacts, type VolumeRules, type VolumeStep } from './volume-rules.ts';
 
 export interface VolumeAgentParts {
@@ -85,6 +85,7 @@ export class VolumeAgent {
   #hasContinuedAlone = false;
   #isResyncAllowed = false;
   #isPeerStale = false;
+  #hasBegunResync = false;
   #isAbandoned = false;
   #acknowledged: string | undefined;
   #sharedPosition: number | undefined;
@@ -187,6 +188,7 @@ export class VolumeAgent {
     const device = this.#device;
     if (device?.backing !== undefined && isPeerCurrent(device))
       this.#sharedPosition = device.role === 'Primary' ? positionOf(device.backing) : undefined;
+    if (device !== undefined) this.#followResync(device);
     if (device?.disk === 'UpToDate' && isPeerCurrent(device)) this.#isPeerStale = false;
     if (
       device?.disk === 'UpToDate' &&
@@ -224,6 +226,8 @@ export class VolumeAgent {
     const isRecorded = yield* this.#locked(this.#claimIf(({ isUnproven }) => isUnproven !== true));
     if (!isRecorded || this.#device?.backing === undefined) return false;
     this.#isPeerStale = false;
+    this.#saveWritesSinceResync();
+    this.#hasBegunResync = true;
     return true;
   }
 
@@ -276,6 +280,20 @@ export class VolumeAgent {
     if (facts === undefined || this.#device === undefined) return;
     const isUnacknowledged = attributeOf(cib(), peer, acknowledgmentAttribute) !== ruleIdOf(facts.record);
     if (!rules.mustBlockPort({ ...facts, isUnacknowledged })) this.#device.isPortBlocked = false;
+  }
+
+  #followResync(device: DeviceState): void {
+    if (isPeerCurrent(device)) this.#hasBegunResync = false;
+    else if (this.#parts.rules.hasLostTarget(device)) {
+      if (device.peerDisk === 'Inconsistent') this.#hasBegunResync = false;
+      this.#saveWritesSinceResync();
+    }
+  }
+
+  #saveWritesSinceResync(): void {
+    const backing = this.#device?.backing;
+    if (this.#hasBegunResync && backing !== undefined) this.#parts.savedLogs.push(backing.lastWrite);
+    this.#hasBegunResync = false;
   }
 
   /** Compares the saved activity logs' extents, and overwrites a peer that lacks any of their writes. */

@@ -78,6 +78,10 @@ const hasOnlyStalePeer = ({ isPeerStale = false, holder, disk }: VolumeFacts): b
   isPeerStale && holder === 'self' && disk === 'Diskless';
 
 export class VolumeRules {
+  hasLostTarget({ disk, connection, peerDisk }: DeviceState): boolean {
+    return disk === 'UpToDate' && (connection !== 'Connected' || peerDisk === 'Diskless');
+  }
+
   judgeCopy(facts: ProofFacts): Verdict {
     return judgeCopy(facts);
   }
