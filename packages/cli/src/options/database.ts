@@ -14,7 +14,10 @@ const common = [
 
 export const redisSetupOptions = [
   ...common,
-  ['--config FILE', "the server's configuration file (default: /etc/redis/redis.conf or /etc/valkey/valkey.conf)"],
+  [
+    '--server-config FILE',
+    "the server's configuration file (default: /etc/redis/redis.conf or /etc/valkey/valkey.conf)",
+  ],
   ['--no-tls', 'do not encrypt replication'],
 ] as const;
 

@@ -89,7 +89,7 @@ function findConfig(wanted: string | undefined): string | undefined {
   const found = (wanted === undefined ? products.map((name) => `/etc/${name}/${name}.conf`) : [wanted]).filter(
     existsSync,
   );
-  if (found.length > 1) throw new SystoleError('invalid', `specify --config with one of: ${found.join(', ')}`);
+  if (found.length > 1) throw new SystoleError('invalid', `specify --server-config with one of: ${found.join(', ')}`);
   return found[0];
 }
 

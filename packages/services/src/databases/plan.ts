@@ -54,7 +54,8 @@ function choosePrimary(kind: DatabaseKind, surveyed: readonly Surveyed[], wishes
   const [holder, second] = others.filter(hasData);
   if (holder !== undefined && second === undefined) return holder.node;
   const list = indented(surveyed.map((one) => describe(kind, one)));
-  if (holder !== undefined || others.some(({ problem }) => problem !== undefined))
+  const failed = others.filter(({ problem }) => problem !== undefined);
+  if (holder !== undefined || (failed.length > 0 && failed.length < others.length))
     throw refused(`cannot tell which node has the data; specify it with --data-from NODE. Nothing was changed:${list}`);
   const usable = others.filter(isInstalled);
   const first = usable.find(({ node }) => node === preferred) ?? usable[0];

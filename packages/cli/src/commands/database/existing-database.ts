@@ -34,7 +34,7 @@ function refuseOtherOptions({ kind, name, address, parameters }: Database, optio
         sh`the address ${ip ?? ''} already exists; to change it, run: systole resource param ${address?.id ?? ''} set ${key} ${value}`,
       );
   const config = databaseKinds[kind].settingsOf(parameters);
-  if ((options.config ?? config) !== config)
+  if ((options['server-config'] ?? config) !== config)
     throw refused(`${name} uses ${config}; for another server, specify --name and --ip`);
 }
 

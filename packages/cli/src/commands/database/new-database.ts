@@ -34,7 +34,7 @@ export const differencesOfNew = (options: SetupOptions): readonly Difference[] =
 
 /** The parameters that the options decide. The members' answers add those of their installation. */
 const parametersFor = ({ kind, options }: Pick<SetupRequest, 'kind' | 'options'>, resource: string) => ({
-  ...defined({ config: options.config }),
+  ...defined({ config: options['server-config'] }),
   ...databaseKinds[kind].parameters,
   credentials: credentialsDirectory(resource),
   ...(databaseKinds[kind].isTlsOptional && { tls: String(options['no-tls'] !== true) }),

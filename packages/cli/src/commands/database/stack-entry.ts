@@ -65,7 +65,7 @@ function exportDatabase(
     ip: address.ip,
     nic: address.nic,
     ...(nodes.join() === clusterMembers(configuration).join() ? {} : { 'data-from': first, standby: others }),
-    config: kind !== 'redis' || /^(?:\/etc\/(redis|valkey)\/\1\.conf)?$/u.test(config) ? undefined : config,
+    'server-config': kind !== 'redis' || /^(?:\/etc\/(redis|valkey)\/\1\.conf)?$/u.test(config) ? undefined : config,
     'no-tls': (databaseKinds[kind].isTlsOptional && !isOn(database, 'tls')) || undefined,
     strict: isOn(database, 'strict') || undefined,
   });
