@@ -16,9 +16,14 @@ export const installedClusters = (): readonly string[] =>
 
 export const configOf = (cluster: string): string => join(settingsRoot, cluster, 'postgresql.conf');
 
-/** The value that the server would have after a restart. */
-export const readSetting = (server: Pick<LocalServer, 'owner' | 'bin' | 'config'>, name: string): string =>
-  runAs(server.owner, [join(server.bin, 'postgres'), '-C', name, '-c', `config_file=${server.config}`]);
+type ServerFiles = Pick<LocalServer, 'owner' | 'bin' | 'config'> & { readonly data?: string };
+
+/** The value that the server would have after a restart. Its configuration file need not name the data directory. */
+export function readSetting({ owner, bin, config, data }: ServerFiles, name: string): string {
+  // PostgreSQL refuses a directory that does not exist, as that of a new standby may not.
+  const directory = data !== undefined && existsSync(data) ? ['-D', data] : [];
+  return runAs(owner, [join(bin, 'postgres'), '-C', name, ...directory, '-c', `config_file=${config}`]);
+}
 
 /** A database cluster such as `15/main`, and the recipe's parameters for it. Undefined if PostgreSQL is not installed. */
 export function describeCluster(
