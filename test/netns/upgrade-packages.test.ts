@@ -106,7 +106,8 @@ describe(
             inject: async ({ cluster, active }) => {
               const before = await servers(cluster);
               expect(await cluster.sh(active, 'systole status')).toContain('systole postgresql encrypt');
-              await cluster.sh(active, 'systole postgresql encrypt');
+              // The server may not offer TLS yet, so the command refuses whenever it sees the client, which would use TLS if it could.
+              await cluster.sh(active, 'systole --force postgresql encrypt');
               expect(await servers(cluster)).toEqual(before);
             },
           },
