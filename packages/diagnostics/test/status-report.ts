@@ -1,5 +1,5 @@
 /** Status report fixtures. */
-import type { NodeRow, ResourceRow, StatusReport } from '@systole/api';
+import type { FencingRow, NodeRow, ResourceRow, StatusReport } from '@systole/api';
 
 export const node = (name: string, more: Partial<NodeRow> = {}): NodeRow => ({
   name,
@@ -34,5 +34,18 @@ export const report = (more: Partial<StatusReport> = {}): StatusReport => ({
   fencing: [],
   failures: [],
   messages: [],
+  ...more,
+});
+
+/** A successful reboot of n2. */
+export const fencingRow = (more: Partial<FencingRow> & Pick<FencingRow, 'startedAt'>): FencingRow => ({
+  id: '1',
+  target: 'n2',
+  action: 'reboot',
+  state: 'ok',
+  devices: ['power'],
+  originator: 'n1',
+  client: 'te',
+  reason: '',
   ...more,
 });

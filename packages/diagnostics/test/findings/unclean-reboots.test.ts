@@ -1,22 +1,11 @@
 import type { FencingRow, UncleanReboot } from '@systole/api';
 import { expect, test } from 'vitest';
 import { collectFindings } from '../../src/findings/findings.ts';
-import { node, report } from '../status-report.ts';
+import { fencingRow, node, report } from '../status-report.ts';
 
 const at = 1_800_000_000_000;
 
-const fencedAt = (endedAt: number): FencingRow => ({
-  id: 'fence-1',
-  target: 'n2',
-  action: 'reboot',
-  state: 'ok',
-  devices: ['power'],
-  originator: 'n1',
-  client: 'te',
-  startedAt: endedAt - 60_000,
-  endedAt,
-  reason: '',
-});
+const fencedAt = (endedAt: number): FencingRow => fencingRow({ startedAt: endedAt - 60_000, endedAt });
 
 const causes = (uncleanReboot: UncleanReboot, fencing: readonly FencingRow[], now = at + 60_000): unknown =>
   collectFindings(report({ nodes: [node('n1'), node('n2', { uncleanReboot })], fencing }), now)

@@ -4,7 +4,7 @@ import { type FindingFacts, noFacts } from '../../src/findings/facts.ts';
 import { collectFindings } from '../../src/findings/findings.ts';
 import { firstCause } from '../../src/incidents/first-cause.ts';
 import { incidentsOf } from '../../src/incidents/incidents.ts';
-import { node, report, resource } from '../status-report.ts';
+import { fencingRow, node, report, resource } from '../status-report.ts';
 
 const now = 1_000_000;
 
@@ -269,18 +269,8 @@ describe('a lost node', () => {
     nodes: [node('n1'), node('n2', { state: 'offline', unclean: true })],
     resources: [resource('www', { nodes: ['n2'], flags: ['unclean'] })],
   };
-  const fencing = (more: Partial<FencingRow>): FencingRow => ({
-    id: '1',
-    target: 'n2',
-    action: 'reboot',
-    state: 'pending',
-    devices: ['power'],
-    originator: 'n1',
-    client: 'te',
-    startedAt: now - 5000,
-    reason: '',
-    ...more,
-  });
+  const fencing = (more: Partial<FencingRow>): FencingRow =>
+    fencingRow({ state: 'pending', startedAt: now - 5000, ...more });
 
   test('comes before the failures from which its service had recovered', () => {
     const found = incidents({ ...lost, failures: [failure('www', 'n1')] }, { restarted: new Set(['www']) });
@@ -408,19 +398,10 @@ test.for([
 ] as const)(
   'an earlier fencing explains an absence unless the node has shut down since: %j',
   ([departure, explains]) => {
-    const fenced = {
-      id: '1',
-      target: 'n2',
-      action: 'reboot',
-      state: 'ok',
-      devices: ['power'],
-      originator: 'n1',
-      client: 'te',
-    };
     const [offline] = incidents(
       {
         nodes: [node('n1'), node('n2', { state: 'offline' })],
-        fencing: [{ ...fenced, startedAt: now - 5000, reason: '', cause: 'it was lost' }],
+        fencing: [fencingRow({ startedAt: now - 5000, cause: 'it was lost' })],
       },
       { departures: new Map([['n2', { at: now, ...departure }]]) },
     );
