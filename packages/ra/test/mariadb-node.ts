@@ -33,6 +33,8 @@ export class SimulatedMariadb {
   readonly threads: Map<string, number> = new Map();
   /** A lock keeps it from applying its relay log. */
   isBlocked = false;
+  /** How often a thread that has started is listed as `Connect`, before it has its name. */
+  unnamedListings = 0;
   isReadOnly = true;
   waitsForStandby = false;
   /** The user of each connection, by ID. That of `app` has a commit that waits for a standby. */
@@ -44,6 +46,7 @@ export class SimulatedMariadb {
   hasAcknowledgedAlone = false;
   #lastId = 100;
   #sessionId = 0;
+  readonly #listings = new Map<number, number>();
 
   get applied(): number {
     return this.log.get(lineage) ?? 0;
@@ -71,6 +74,12 @@ export class SimulatedMariadb {
       else this.threads.delete(name);
   }
 
+  #list(thread: string, id: number): string {
+    const count = this.#listings.get(id) ?? 0;
+    this.#listings.set(id, count + 1);
+    return count < this.unnamedListings ? 'Connect' : `Slave_${thread}`;
+  }
+
   #value(expression: string): string | number {
     if (expression.startsWith('MASTER_GTID_WAIT')) return this.applied === this.received ? 0 : -1;
     if (expression.startsWith('BINLOG_GTID_POS')) return '';
@@ -88,7 +97,7 @@ export class SimulatedMariadb {
     if (sql === 'SHOW BINARY LOGS') return [{ Log_name: 'bin.000001' }];
     if (sql.includes('processlist'))
       return [
-        ...[...this.threads].map(([name, id]) => ({ id, user: 'system user', command: `Slave_${name}` })),
+        ...[...this.threads].map(([name, id]) => ({ id, user: 'system user', command: this.#list(name, id) })),
         ...[...this.connections].map(([id, user]) => ({
           id,
           user,

@@ -51,6 +51,24 @@ test('a standby applies its relay log before it is promoted, even if its SQL thr
   expect([b.applied, b.isReadOnly]).toEqual([15, false]);
 });
 
+test('a standby keeps its relay log if its threads are slow to start', async () => {
+  const nodes = await replicating();
+  nodes.server('b').unnamedListings = 2;
+  await nodes.act('b', tendStandby);
+  expect(await nodes.act('b', ({ driver }) => driver.observe())).toMatchObject({ upstream: 'a', link: 'up' });
+});
+
+test('a standby is promoted if the SQL thread that applies its relay log is slow to start', async () => {
+  const nodes = await replicating('b');
+  const b = nodes.server('b');
+  b.execute('STOP SLAVE SQL_THREAD');
+  await nodes.act('b', ({ driver }) => driver.observe());
+  Object.assign(b, { received: 15, unnamedListings: 2 });
+  lose(nodes, 'a');
+  await nodes.act('b', promote);
+  expect([b.applied, b.isReadOnly]).toEqual([15, false]);
+});
+
 test('a standby whose relay log was discarded is not promoted', async () => {
   const nodes = await replicating('b');
   Object.assign(nodes.server('b'), { received: 15, isBlocked: true });

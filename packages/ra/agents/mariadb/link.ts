@@ -20,6 +20,7 @@ export interface Link {
 
 /** How long one operation waits for the relay log to be applied. */
 const drainS = 3;
+const startPollMs = 5;
 /** The value of the mark `threads` once everything has been applied. */
 const drained = 'drained';
 
@@ -55,6 +56,15 @@ async function threadsOf(server: MariadbServer): Promise<readonly string[]> {
   return rows.filter(({ command }) => command === 'Slave_IO' || command === 'Slave_SQL').map(({ id }) => id ?? '');
 }
 
+/** The statement returns while the process list still shows the new SQL thread as `Connect`, so `threadsOf` would miss it. */
+async function startApplying(server: MariadbServer, statement: string): Promise<void> {
+  const isUnnamed = async (): Promise<boolean> =>
+    !(await server.processes()).some(({ command }) => command === 'Slave_SQL') &&
+    (await slaveStatus(server.local))?.['Slave_SQL_Running'] === 'Yes';
+  await server.change(statement);
+  while (await isUnnamed()) await server.instance.sleep(startPollMs);
+}
+
 /** A server that may have discarded acknowledged writes must prove its position again, as after a restart. */
 export async function readLink(server: MariadbServer): Promise<Link | undefined> {
   const { marks } = server.instance;
@@ -81,7 +91,7 @@ async function drain(server: MariadbServer, { applies }: Link): Promise<Link | u
   const { instance, local, settings } = server;
   instance.marks.set('draining', '');
   if (!applies) {
-    await server.change('START SLAVE SQL_THREAD');
+    await startApplying(server, 'START SLAVE SQL_THREAD');
     await readLink(server);
   }
   await server.change('STOP SLAVE IO_THREAD');
@@ -142,6 +152,6 @@ export async function startLink(server: MariadbServer, primary: string): Promise
     passwordFor('replica', server.secret),
     `${layout.work}/trusted.pem`,
   );
-  await server.change('START SLAVE');
+  await startApplying(server, 'START SLAVE');
   instance.marks.set('threads', (await threadsOf(server)).join(' '));
 }
