@@ -52,7 +52,8 @@ must_correct_peer_stale() {
 
 # Whether the peer has left a resynchronization, which may have ended first.
 has_lost_target() {
-	[ "$disk" = UpToDate ] && { ! is_connected || [ "$peer_disk" = Diskless ]; }
+	[ "$disk" = UpToDate ] || return 1
+	case $peer_disk in Diskless | Failed | Detaching) return 0 ;; *) ! is_connected ;; esac
 }
 
 # A comparison has found blocks that differ. That does not show which copy is wrong, so either may still be the primary.

@@ -97,6 +97,7 @@ describe('when the peer has returned', () => {
     ['is still incomplete when it leaves', { ...disconnected, peerDisk: 'Inconsistent' }, 'monitor', []],
     ['leaves', { ...disconnected, peerDisk: 'Outdated' }, 'monitor', ['48-52']],
     ['loses its disk', { ...inSync, peerDisk: 'Diskless' }, 'monitor', ['48-52']],
+    ['is losing its disk', { ...inSync, peerDisk: 'Failed' }, 'monitor', ['48-52']],
     ['leaves and returns', resyncing, 'handler', ['48-52']],
   ] as const)(
     'the writes after a resynchronization are compared as needed, if the peer %s',
