@@ -41,6 +41,7 @@ test.each<readonly [readonly State[], Wishes, string]>([
   [['copy', 'offline', 'empty'], { former: 'n2' }, 'cannot set up the primary on n2'],
   [['data', 'missing', 'offline'], {}, 'n2: PostgreSQL is not installed'],
   [['missing', 'missing'], {}, 'install the package postgresql'],
+  [['offline', 'offline'], {}, 'no node can be the primary; nothing was changed'],
 ])('%j with %j is refused: %s', (nodes, wishes, text) => {
   expect(() => choose(nodes, wishes)).toThrow(text);
 });

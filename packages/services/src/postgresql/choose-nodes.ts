@@ -42,7 +42,9 @@ function choosePrimary(
   const holders = others.filter(hasData);
   const [holder] = holders;
   if (holder !== undefined && holders.length === 1) return holder.node;
-  if (holder !== undefined || others.some(({ problem }) => problem !== undefined))
+  const failed = others.filter(({ problem }) => problem !== undefined);
+  if (failed.length === others.length) throw refused(`no node can be the primary; nothing was changed:${list}`);
+  if (holder !== undefined || failed.length > 0)
     throw refused(`cannot tell which node has the data; specify it with --data-from NODE. Nothing was changed:${list}`);
   const usable = others.filter(({ server }) => server !== undefined);
   const first =

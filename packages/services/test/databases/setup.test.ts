@@ -44,6 +44,7 @@ describe('the nodes of a new database', () => {
   test.for([
     [[on('n1', data), on('n2', data)], {}, 'cannot tell which node has the data'],
     [[on('n1'), on('n2'), offline], {}, 'cannot tell which node has the data'],
+    [[{ ...offline, node: 'n2' }, offline], {}, 'no node can be the primary'],
     [[on('n1', data), on('n2', data)], { former: 'n2', dataFrom: 'n1' }, 'n2 was the last primary'],
     [[on('n1', data), on('n2'), offline], { former: 'n3' }, 'n3: it is offline'],
     [[on('n1', data), { node: 'n2' }], { standbys: ['n2'] }, 'n2: Redis is not installed'],
