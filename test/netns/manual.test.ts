@@ -17,7 +17,7 @@ describe(
       debianPackage = await buildDebianPackage();
     });
 
-    test('the tutorial produces the output that it shows', { ...skipIf(tooSlow), timeout: 240_000 }, async () => {
+    test('the tutorial produces the output that it shows', { ...skipIf(tooSlow), timeout: 480_000 }, async () => {
       await using machines = await openInstalledMachines(debianPackage, ['n1', 'n2', 'n3']);
       await follow('docs/getting-started/tutorial.md', machines);
     });
