@@ -80,7 +80,7 @@ describe('PostgreSQL with rep_mode and self-healing', skipIf(tooSlow, notHere, n
     const since = Date.now();
     const results = (pattern: string) =>
       lab.log.filter(({ node, time, msg }) => node === first && time > since && msg.startsWith(pattern));
-    await lab.machine(first).run('sh', '-c', 'kill -9 $(pgrep -x postgres)');
+    await lab.machine(first).run('pkill', '-9', '-x', 'postgres');
     expect(await cluster.runsOn('address', second, first)).toBe(second);
     await more(20);
 
