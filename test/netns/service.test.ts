@@ -13,8 +13,8 @@ require('http').createServer((request, response) => response.end(release)).liste
 
 const withoutEarlier = await withoutRelease();
 
-describe.for(['this release', 'the latest release'])('a stateless service on daemons of %s', (daemons) => {
-  const isEarlier = daemons !== 'this release';
+describe.for(['a cluster of this release', 'a cluster that is being upgraded'])('a stateless service in %s', (kind) => {
+  const isEarlier = kind !== 'a cluster of this release';
   const options = { ...skipIf(tooSlow, notHere, isEarlier ? withoutEarlier : undefined), timeout: 600_000 };
   test('is rolled back if it cannot start, and keeps serving when a bad release is deployed', options, async () => {
     const nodes = ['n1', 'n2'];
@@ -38,8 +38,21 @@ describe.for(['this release', 'the latest release'])('a stateless service on dae
     const add = () =>
       lab.trySystole('n1', ['service', 'add', 'shop', '--command', `${process.execPath} /run/shop.cjs`, ...settings]);
     const deploy = () => lab.trySystole('n2', ['service', 'deploy', 'shop', '--min-uptime', '1s']);
+    const upgrade = async (node: string): Promise<void> => {
+      const { ended } = lab.daemon(node);
+      await lab.signalDaemon(node, 'TERM');
+      await ended;
+      lab.restartDaemon(node);
+      await lab.settled(nodes, 90_000);
+    };
 
     await install('bad');
+    if (isEarlier) {
+      // Procedures run in the local daemon, so a new shell alone can start none.
+      expect(await add()).toMatchObject({ code: 3 });
+      expect(await lab.systole('n1', 'configure', 'show')).not.toContain('shop');
+      await upgrade('n1');
+    }
     expect(await add()).toMatchObject({
       code: 1,
       stderr: expect.stringMatching(/cannot load the release.*shop was not added/s),
@@ -50,6 +63,11 @@ describe.for(['this release', 'the latest release'])('a stateless service on dae
     expect(await add()).toMatchObject({ code: 0 });
     expect((await add()).stdout).toContain('nothing to change');
     expect(await served()).toBe('one');
+
+    if (isEarlier) {
+      expect(await lab.trySystole('n1', ['service', 'deploy', 'shop'])).toMatchObject({ code: 1 });
+      await upgrade('n2');
+    }
 
     await install('bad');
     expect(await deploy()).toMatchObject({ code: 1, stderr: expect.stringContaining('failed with the new release') });
