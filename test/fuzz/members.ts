@@ -264,7 +264,7 @@ function files(program: Uint8Array): void {
   readEnvelope(program);
   const clusterQueries = new ClusterQueries('n1');
   clusterQueries.ask('r', { what: 'likeness' }, names);
-  const changes = new FileChanges('n1', names);
+  const changes = new FileChanges('n1', names, () => undefined);
   changes.step({ type: 'view', members: names });
   let text = file;
   for (let steps = 0; !script.isOver && steps < 40; steps++) {

@@ -338,7 +338,11 @@ export class ClusterNode {
         departureProblem: (node, cib) => {
           const [settings, status] = [this.quorumSettings, this.messagingStatus(this.#context.now())];
           const votes = { cib, members: members().map(shared.nameOf), fencing: this.fencingHistory, settings, status };
-          return departureProblem(node, votes, present());
+          const proposed = this.#network.proposedQuorum;
+          return (
+            departureProblem(node, votes, present()) ??
+            (proposed && departureProblem(node, { ...votes, settings: proposed }, present()))
+          );
         },
       },
       this.#context,

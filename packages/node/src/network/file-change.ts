@@ -73,6 +73,7 @@ function riskToOfflineNodes(change: NetworkChange): string | undefined {
 
 export class FileChanges {
   readonly #self: string;
+  readonly #objection: (id: string) => string | undefined;
   #nodes: readonly string[];
   #members: readonly string[] | undefined;
   #change: Change | undefined;
@@ -81,8 +82,10 @@ export class FileChanges {
   #refusal = '';
   #effects: FileChangeEffect[] = [];
 
-  constructor(self: string, nodes: readonly string[]) {
+  /** The proposer asks for an `objection` just before the commit, when it knows all that the members sent before their replies. */
+  constructor(self: string, nodes: readonly string[], objection: (id: string) => string | undefined) {
     this.#self = self;
+    this.#objection = objection;
     this.#nodes = nodes;
   }
 
@@ -205,6 +208,9 @@ export class FileChanges {
       ([problem, nodes]) => (problem === '' ? [] : [`${nodes.toSorted().join(', ')}: ${problem}`]),
     );
     const isOurs = change.by === this.#self;
+    const objection =
+      isOurs && change.stage === 'checking' && problems.length === 0 ? this.#objection(change.id) : undefined;
+    if (objection !== undefined) problems.push(objection);
     if (problems.length > 0) {
       if (isOurs) this.#effects.push({ type: 'send', message: { type: 'undo', id: change.id } });
       this.#refusal = problems.join('; '); // reported to the client once the change is undone on this node

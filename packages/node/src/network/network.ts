@@ -90,6 +90,8 @@ export class Network {
   readonly #replica: SettingsReplica;
   #settings: NetworkSettings;
   #quorum: NodeQuorumSettings;
+  /** The quorum settings that passed this node's check for a change. */
+  #accepted: { readonly id: string; readonly quorum: NodeQuorumSettings } | undefined;
   #members: readonly string[] = [];
   #heard: readonly string[] = [];
   #isRetryDue = false;
@@ -102,7 +104,11 @@ export class Network {
     this.#start = start;
     this.#settings = { links, linkMode, timing };
     this.#quorum = quorum;
-    this.#files = new FileChanges(self, nodes);
+    // A departure that was admitted before a member's check may be delivered only after that check.
+    this.#files = new FileChanges(self, nodes, (id) => {
+      const proposed = this.proposedQuorum;
+      return proposed && this.#quorumProblem(id, proposed);
+    });
     this.#replica = new SettingsReplica(
       {
         self,
@@ -141,6 +147,12 @@ export class Network {
 
   get quorum(): NodeQuorumSettings {
     return this.#quorum;
+  }
+
+  /** The settings that this node has agreed to, and that the change in progress may still put into effect. */
+  get proposedQuorum(): NodeQuorumSettings | undefined {
+    const accepted = this.#accepted;
+    return accepted && this.#files.inProgress(accepted.id) && accepted.quorum;
   }
 
   step(input: NetworkInput, now: Instant): readonly NetworkEffect[] {
@@ -259,7 +271,11 @@ export class Network {
     const done = (found: string | undefined): readonly NetworkEffect[] =>
       this.step({ type: 'done', id, step, ...(found === undefined ? {} : { problem: found }) }, now);
     const finished = (): readonly NetworkEffect[] => this.#fromReplica(this.#replica.finished(input), now);
-    if (step === 'check') return [...finished(), ...done(problem ?? (quorum && this.#quorumProblem(id, quorum)))];
+    if (step === 'check') {
+      const found = problem ?? (quorum && this.#quorumProblem(id, quorum));
+      if (this.#files.inProgress(id)) this.#accepted = found === undefined && quorum ? { id, quorum } : undefined;
+      return [...finished(), ...done(found)];
+    }
     const before = new Map(this.#settings.links.map((link) => [link.id, JSON.stringify(link)]));
     const isLinkChange = this.#files.inProgress(id)?.change.type === 'setLink';
     const link = messaging?.links.find((one) => isLinkChange && before.get(one.id) !== JSON.stringify(one))?.id;

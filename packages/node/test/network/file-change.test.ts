@@ -19,7 +19,9 @@ const change: NetworkChange = {
 
 /** Three nodes with totally ordered delivery. Their hosts succeed unless `problems` says otherwise. */
 class Three {
-  readonly machines = new Map(nodes.map((name) => [name, new FileChanges(name, nodes)]));
+  readonly machines = new Map(
+    nodes.map((name) => [name, new FileChanges(name, nodes, () => this.problems.get(`${name} commit`))]),
+  );
   readonly problems = new Map<string, string>();
   readonly steps: string[] = [];
   readonly answers: unknown[] = [];
@@ -65,6 +67,15 @@ class Three {
 }
 
 describe('a network change', () => {
+  test('is applied nowhere if its proposer objects after all checks have passed', () => {
+    const three = new Three();
+    three.problems.set('n2 commit', 'n3 is leaving');
+    three.request('n2');
+    three.settle();
+    expect(three.answers).toEqual([{ ok: false, code: 'refused', message: 'n3 is leaving' }]);
+    expect(three.steps).toEqual(nodes.map((name) => `${name} check`));
+  });
+
   test('is checked by all nodes and then applied by all', () => {
     const three = new Three();
     three.request('n2');
