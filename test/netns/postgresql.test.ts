@@ -75,7 +75,9 @@ describe('the PostgreSQL pair', { ...skipIf(tooSlow, noPair), timeout }, () => {
     const directory = `${data}/base/${oid}`;
     const loseDatabase = async (): Promise<void> => {
       const isTracked = `grep -q base/${oid}/ /var/lib/pgsql/systole-pgsql/databases`;
-      await pair.sh(standby, `until ${isTracked}; do sleep 1; done; rm -r ${directory}`);
+      // The standby may create a file in the directory while it is being removed.
+      const remove = `mv ${directory} ${data}/lost; rm -r ${data}/lost`;
+      await pair.sh(standby, `until ${isTracked}; do sleep 1; done; ${remove}`);
       await pair.untilReplication(standby, /broken.*lost the database files.*postgresql rejoin/);
     };
 
