@@ -138,7 +138,11 @@ const computing: readonly Part[] = [
   },
 ];
 
-const sources = [...tooling, '{packages,examples,test,tools}/**', '!{packages/**/*.md,test/{netns,tidy,released}/**}'];
+const sources = [
+  ...tooling,
+  '{packages,examples,test,tools}/**',
+  '!{packages/**/*.md,test/{gate,netns,tidy,released}/**}',
+];
 
 /** The tests that need no root. Those of `tidy` and `released` read the manual, so they are a part of their own. */
 const testing: readonly Part[] = [

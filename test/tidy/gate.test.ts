@@ -27,6 +27,10 @@ describe('a change', () => {
     expect(repeatedAfter('test/netns/failover.test.ts')).toEqual(['static', 'bare', 'manual', 'netns-failover']);
   });
 
+  test('of the list of parts repeats no test of the product', () => {
+    expect(repeatedAfter('test/gate/parts.ts')).toEqual(['static', 'bare', 'manual']);
+  });
+
   test('of the shell repeats every part with daemons, but no seed', () => {
     const repeated = repeatedAfter('packages/cli/src/main.ts');
     expect(
