@@ -90,6 +90,9 @@ function sectionXml(submission: Submission): string {
   );
 }
 
+/** Linux starts no program with a longer argument (`MAX_ARG_STRLEN`). */
+const fitsArgument = (value: string): boolean => Buffer.byteLength(value) < 128 * 1024;
+
 export const routes: readonly Route[] = [
   {
     name: 'shell',
@@ -129,6 +132,7 @@ export const routes: readonly Route[] = [
     name: 'crm_resource',
     canSubmit: ({ statement, at }, { configuration }) =>
       (at?.line.section === 'meta' || (at?.line.section === 'params' && statement.keyword === 'primitive')) &&
+      fitsArgument(at.setting.value) &&
       configuration.resources.some(({ id }) => id === statement.id),
     submit: (submission) => {
       const { statement, at } = submission.mistake;
@@ -143,7 +147,7 @@ export const routes: readonly Route[] = [
   },
   {
     name: 'crm_attribute',
-    canSubmit: ({ at }) => at?.line.section === 'set',
+    canSubmit: ({ at }) => at?.line.section === 'set' && fitsArgument(at.setting.value),
     submit: (submission) => {
       const { statement, at } = submission.mistake;
       const scope = statement.keyword === 'node' ? ['--node', statement.id] : ['--type', sections[statement.keyword]];
