@@ -5,6 +5,7 @@ import { onPlatform, searchedFiles } from './parts.ts';
 
 for (const name of searchedFiles)
   console.log(`netns-${name} TEST_SEED={seed} npm run netns -- test/netns/${name}.test.ts`);
-for (const { name, command } of onPlatform('uutils-german', 'replication')) console.log(`${name} ${command}`);
+for (const { name, command } of [...onPlatform('debian-13', 'web'), ...onPlatform('uutils-german', 'replication')])
+  console.log(`${name} ${command}`);
 for (const { name } of setups.filter((setup) => gatedFaults(setup).length < faults.length))
   console.log(`faults-${name} npm run faults -- --setup '^${name}$'`);

@@ -26,6 +26,7 @@ export const mixedSeeds = 120;
 
 /** The files of `test/netns` that do not fit into the budget, so that only the search runs them. */
 export const searchedFiles: readonly string[] = [
+  'agents',
   'ansible',
   'arm64',
   'booth',
@@ -43,6 +44,7 @@ export const searchedFiles: readonly string[] = [
   'examples-virtual-machines',
   'examples-web',
   'fast-failover',
+  'first-cluster',
   'guests',
   'import-keepalived',
   'incidents',
@@ -50,6 +52,7 @@ export const searchedFiles: readonly string[] = [
   'jobs',
   'keepalived-differential',
   'keepalived-parity',
+  'lifecycle',
   'mariadb',
   'minimal-root',
   'pacemaker-parity',
@@ -57,6 +60,7 @@ export const searchedFiles: readonly string[] = [
   'patching',
   'patching-rounds',
   'pcs',
+  'postgresql-setup',
   'remote-nodes',
   'replicated-data',
   'rpm',
@@ -64,6 +68,7 @@ export const searchedFiles: readonly string[] = [
   'self-fencing',
   'service-versions',
   'shared-volume-group',
+  'shell',
   'starvation',
   'takeover',
   'takeover-keepalived',
@@ -198,5 +203,5 @@ export function gateParts(heavyFiles: readonly string[]): readonly Part[] {
       command: `npm run netns -- ${faultsFile} -t 'table: .?${name}.? .*every'`,
       inputs: programsAnd(faultsFile),
     }));
-  return [...computing, ...testing, ...onPlatform('debian-13', 'web'), ...daemons, ...faults];
+  return [...computing, ...testing, ...daemons, ...faults];
 }

@@ -1,7 +1,7 @@
 /** The gate repeats a part exactly when its inputs change, and stays within its budget. */
 import { describe, expect, test } from 'vitest';
 import { hashOf, inputsOf, readTree, type Tree } from '../gate/inputs.ts';
-import { budgetSeconds, gateParts, searchedFiles } from '../gate/parts.ts';
+import { budgetSeconds, gateParts, onPlatform, searchedFiles } from '../gate/parts.ts';
 import { cpuSecondsOf, readResults, resultAfter, resultsFile, stateOf } from '../gate/results.ts';
 import { heavyFiles } from '../netns/heavy-files.ts';
 import { root } from '../support/repository.ts';
@@ -20,7 +20,7 @@ describe('a change', () => {
     expect(repeatedAfter('docs/reference/glossary.md')).toEqual(['static', 'bare', 'manual']);
     expect(repeatedAfter('docs/getting-started/tutorial.md')).toContain('netns-manual');
     expect(repeatedAfter('docs/getting-started/tutorial.md')).not.toContain('netns-failover');
-    expect(repeatedAfter('examples/web/README.md')).toContain('examples-web-debian-13');
+    expect(onPlatform('debian-13', 'web').flatMap((part) => inputsOf(part, tree))).toContain('examples/web/README.md');
   });
 
   test('of one test on real daemons repeats no other', () => {
