@@ -8,7 +8,6 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type Finished, run, tryRun } from '../../../test/lab/command.ts';
 import { needs, skipIf } from '../../../test/support/needs.ts';
-import { tooSlow } from '../../../test/support/tier.ts';
 
 const agent = join(import.meta.dirname, '../agents/volume');
 const tools = needs('root', '/dev/loop-control', 'busybox', 'drbdmeta', 'mkfs.ext4', 'perl', 'socat', 'ss');
@@ -37,7 +36,7 @@ const container = String.raw`
   await image/ready
 `;
 
-describe('a volume on a loop device', skipIf(tooSlow, tools.unmet), () => {
+describe('a volume on a loop device', skipIf(tools.unmet), () => {
   let [work, loop] = ['', ''];
   beforeEach(async () => {
     work = mkdtempSync(join(tmpdir(), 'systole-volume-'));
