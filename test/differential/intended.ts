@@ -13,18 +13,7 @@ type Test = (comparison: Comparison) => boolean;
 const disruptsUpgrade = ({ aspect, details }: Difference): boolean =>
   aspect === 'idle' && details.some((line) => /^\+(?:stop|demote|migrate_to|reboot|off) /u.test(line));
 
-const monitorCount = ({ clusterState }: Decision, id: string | undefined): number =>
-  clusterState.primitives
-    .find(({ configId }) => configId === id)
-    ?.operations.filter(({ name, intervalMs }) => name === 'monitor' && intervalMs > 0).length ?? 0;
-
-const intended: Readonly<Record<string, Test>> = {
-  'A role without a monitor gets one': ({ details, before, after }) =>
-    details.every((line) => {
-      const [, id] = /^[+-](?:monitor|cancel)\/\d+ ([^@:]+)/u.exec(line) ?? [];
-      return monitorCount(after, id) > monitorCount(before, id);
-    }),
-};
+const intended: Readonly<Record<string, Test>> = {};
 
 export const intendedKinds = Object.keys(intended);
 

@@ -142,8 +142,7 @@ describe('a rolling upgrade', skipIf(reason), () => {
     // The newer shell first operates older daemons.
     await lab.systole('n1', '--wait=60', 'configure', 'primitive', 'spare', 'ocf:systole:dummy');
     const operate = async (target: string): Promise<void> => {
-      // A DC of the older release would not obey the request.
-      expect(await lab.trySystole('n1', ['resource', 'restart', 'spare'])).toMatchObject({ code: 1 });
+      await lab.systole('n1', 'resource', 'restart', 'spare');
       await lab.systole('n1', 'resource', 'move', 'spare', target);
       expect(await lab.systole('n1', 'configure', 'show')).not.toMatch(/cli-restart|temporary-move/u);
     };
@@ -189,7 +188,7 @@ describe('a release older than the latest one', { ...skipIf(reason, tooSlow), ti
   const refusal = ({ lab }: TestCluster, node: string): Promise<string> =>
     lab.until(
       `${node} refuses`,
-      () => lab.log.find((one) => one.node === node && one.event === 'node.outdated')?.msg,
+      () => lab.log.find((one) => one.node === node && one.event === 'noCommonProtocol')?.msg,
       90_000,
     );
 
@@ -208,12 +207,10 @@ describe('a release older than the latest one', { ...skipIf(reason, tooSlow), ti
     expect(await cluster.runsOn('www')).toBe('n1');
     const pid = await serverPid(cluster);
     await restartWith(cluster, 'n3', labPrograms());
-    expect(await refusal(cluster, 'n3')).toContain(`install ${previousRelease.version} on all nodes first`);
-    await cluster.lab.daemon('n3').ended;
+    expect(await refusal(cluster, 'n3')).toContain(`install ${previousRelease.version} on it first`);
     await expectUndisturbed(cluster, ['n1', 'n2'], pid);
 
-    cluster.lab.usePrograms('n3', (await buildReleased()).programs);
-    cluster.lab.restartDaemon('n3');
+    await restartWith(cluster, 'n3', (await buildReleased()).programs);
     await expectUndisturbed(cluster, nodes, pid);
   });
 
@@ -222,10 +219,9 @@ describe('a release older than the latest one', { ...skipIf(reason, tooSlow), ti
     expect(await cluster.runsOn('www')).toBe('n1');
     const pid = await serverPid(cluster);
     await restartWith(cluster, 'n3', older);
-    expect(await refusal(cluster, 'n1')).toContain('install this release on n3');
+    expect(await refusal(cluster, 'n1')).toContain('n3 runs a release older than');
     await expectUndisturbed(cluster, ['n1', 'n2'], pid);
     expect(await cluster.lab.systole('n1', 'status')).toContain('its release is too old');
-    expect(cluster.lab.log.filter(({ node, event }) => node === 'n1' && event === 'node.outdated')).toHaveLength(1);
 
     await restartWith(cluster, 'n3', labPrograms());
     await expectUndisturbed(cluster, nodes, pid);
@@ -237,15 +233,11 @@ describe('a release older than the latest one', { ...skipIf(reason, tooSlow), ti
     expect(await cluster.runsOn('www')).toBe('n1');
     const pid = await serverPid(cluster);
     await restartWith(cluster, 'n2', older);
-    expect(await refusal(cluster, 'n1')).toContain('until you install this release on n2');
-    expect((await cluster.lab.trySystole('n1', ['status'])).stdout).toContain('until you install this release on n2');
-
-    const { ended } = cluster.lab.daemon('n2');
-    await cluster.lab.signalDaemon('n2', 'KILL');
-    await ended;
+    expect(await refusal(cluster, 'n1')).toContain('n2 runs a release older than');
+    await refusal(cluster, 'n2');
     await expectUndisturbed(cluster, ['n1'], pid);
-    cluster.lab.usePrograms('n2', labPrograms());
-    cluster.lab.restartDaemon('n2');
+
+    await restartWith(cluster, 'n2', labPrograms());
     await expectUndisturbed(cluster, pair, pid);
   });
 });

@@ -44,11 +44,11 @@ export const buildNamesPackage = (): Promise<string> => packed('names', 'debian'
 /** Builds the RPM, like `npm run package:rpm`. */
 export const buildRpm = (): Promise<string> => packed('rpm');
 
-/** The commit of the latest release, 0.8.0. */
-const released = 'b78b0953';
+/** The commit of the latest release, 0.9.0. */
+const released = '7ca23e7e';
 
 /** The commit of the release before that, which this one must refuse. */
-export const beforeReleased = '58dbb12c';
+export const beforeReleased = 'b78b0953';
 
 /** Where the tests that need root keep what is slow to build and does not change. */
 export const labCache = '/var/cache/systole-lab';

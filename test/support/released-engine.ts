@@ -15,8 +15,8 @@ export interface Engine extends Pick<typeof pe, 'applyTransition' | 'inject'> {
 
 export const currentEngine: Engine = pe;
 
-/** The commit of release 0.8.0. */
-export const releasedEngine = 'b78b0953';
+/** The commit of release 0.9.0. */
+export const releasedEngine = '7ca23e7e';
 
 /** The engine gets its own versions of the packages and libraries that it imports. */
 const extract = `

@@ -105,8 +105,6 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'node.broken': 'An internal invariant was violated, and the daemon is stopping. This is a bug.',
   'node.fenced': 'A node was fenced, or was declared down after the watchdog fencing timeout.',
   'node.joined': 'A node joined the cluster.',
-  'node.outdated':
-    'A member runs a release that is older than the previous one. The message names the release to install.',
   'node.leaving': 'This node began a graceful shutdown.',
   'node.left': 'A node shut down gracefully.',
   'node.leftBehind':

@@ -133,7 +133,7 @@ export interface Installation {
   readonly configurationFiles?: Readonly<Record<string, string>>;
   /** The directories on this node's own disks in which the service keeps state. */
   readonly stateDirectories?: readonly string[];
-  /** One of those directories has files. Members with feature set 15 do not report it. */
+  /** One of those directories has files. */
   readonly hasStoredData?: boolean;
   /** The mounts that contain its state, other than those of the operating system. `isShared` is set for a network or cluster file system. */
   readonly dataMounts?: readonly { readonly point: string; readonly isShared: boolean }[];

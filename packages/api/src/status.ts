@@ -123,7 +123,7 @@ export interface StatusReport {
   readonly procedure?: Procedure;
   /** The other procedures that are in progress, by run id. They change unrelated services, or add or remove one during the procedure of a node. */
   readonly concurrent?: Readonly<Record<string, Procedure>>;
-  /** Procedures of unrelated services need not take turns, because all members are known to support that. */
+  /** Always true: procedures of unrelated services need not take turns. */
   readonly mayRunProceduresConcurrently?: boolean;
   /** Why configuration changes cannot be committed at the moment. Absent if they can. */
   readonly changesRefused?: string;

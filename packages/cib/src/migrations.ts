@@ -43,10 +43,7 @@ export function migrateCibRecord(stored: object): object {
   };
 }
 
-/**
- * Up to 0.7.0, only the command's text stated the origin of a change. A member with feature set 15 still sends such records, and
- * reads the same origin from them.
- */
+/** Up to 0.7.0, only the command's text stated the origin of a change. */
 export function migrateHistory(state: ReplicaState): ReplicaState {
   const records = state.records.map((record) => {
     const origin = record.origin === undefined ? originIn(record.command ?? '') : undefined;

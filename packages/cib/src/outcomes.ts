@@ -5,8 +5,6 @@ import type { Cib } from './model/cib.ts';
 import type { Procedure, ProcedureOutcome, Status } from './model/status.ts';
 import { echoesInCib, withoutCredentials, withoutLoggedSecrets } from './secret-echoes.ts';
 import { maskCommandLine } from './secrets/command-line.ts';
-import type { Change } from './changes/change.ts';
-import type { Json } from './changes/edit.ts';
 import { serviceOf } from './changes/turn.ts';
 
 /** The outcomes of removed services and nodes that are kept, so that a client can still find the result of a removal. */
@@ -64,18 +62,6 @@ export const withUnreportedOutcome = (cib: Cib, runId: string): Cib =>
     cib,
     (cib.status.outcomes ?? []).map((one) => (one.runId === runId ? { ...one, isUnreported: true } : one)),
   );
-
-/**
- * Only for feature set 15, whose shell rejects a shadow copy that contains outcomes. A change that would store one deletes them all
- * instead.
- */
-export function deletingOutcomes({ status: { outcomes } }: Cib, change: Change): Change {
-  const edits = change.edits.filter(({ path }) => path[0] !== 'status' || path[1] !== 'outcomes');
-  if (edits.length === change.edits.length) return change;
-  if (outcomes !== undefined)
-    edits.push({ type: 'set', path: ['status', 'outcomes'], before: outcomes as unknown as Json });
-  return { ...change, edits };
-}
 
 /** Completes a sentence whose subject is the procedure. */
 export const outcomeResults: Readonly<Record<ProcedureOutcome['result'], string>> = {

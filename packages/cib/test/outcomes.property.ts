@@ -3,7 +3,6 @@ import { expect, test } from 'vitest';
 import {
   applyChange,
   type Cib,
-  deletingOutcomes,
   diff,
   emptyCib,
   formerSubjectsMax,
@@ -60,11 +59,4 @@ test('an outcome contains no secrets', () => {
   expect(text).toContain('cannot connect to postgres://app:');
   expect(text).not.toContain('hunter22');
   expect(text.length).toBeLessThan(1000);
-});
-
-test('beside a member of the previous release, a procedure that ends deletes all outcomes', () => {
-  const before = withOutcome(cluster, procedureOf('a', 'web'), { result: 'succeeded', now: 0 });
-  const change = diff(before, withOutcome(before, procedureOf('b'), { result: 'succeeded', now: 0 }));
-  const applied = applyChange(before, deletingOutcomes(before, change));
-  expect(applied.ok && applied.value.status).toStrictEqual(cluster.status);
 });

@@ -26,7 +26,6 @@ import {
 } from '@systole/kernel';
 import type { CrmEffect, CrmInput, CrmOptions, LastCommit, ViewMember } from './contract/contract.ts';
 import type { CrmContext, QuorumState } from './contract/crm-context.ts';
-import { passesOnAlerts } from './contract/feature-set.ts';
 import type { ControllerMessage, Join, WaitingActions } from './contract/messages.ts';
 import type { Rank } from './contract/rank.ts';
 import { memberDeparted, report } from './contract/reports.ts';
@@ -230,15 +229,14 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   }
 
   get state(): ControllerState {
-    const { view, loss, outdated } = this.#agreement;
-    const obstacle = loss ?? (outdated?.response === 'wait' ? outdated.text : undefined);
+    const { view, loss } = this.#agreement;
     const isHeld = this.#quorum.state === 'held';
     return {
       state: this.#loop.state,
       dc: this.#loop.dcName,
       // Votes alone are of no use without a CIB.
-      quorum: isHeld && obstacle !== undefined ? 'uncertain' : this.#quorum.state,
-      quorumReason: (isHeld ? obstacle : undefined) ?? this.#quorum.reason,
+      quorum: isHeld && loss !== undefined ? 'uncertain' : this.#quorum.state,
+      quorumReason: (isHeld ? loss : undefined) ?? this.#quorum.reason,
       loss,
       viewNumber: view?.number,
       members: view?.members ?? [],
@@ -275,11 +273,6 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   /** Whether every member has the behavior that a gate of `feature-set.ts` names. */
   supports(gate: number): boolean {
     return this.#agreement.commonFeatureSet >= gate;
-  }
-
-  /** Whether a node had that behavior when this daemon last saw it. */
-  wasSeenToSupport(node: string, gate: number): boolean {
-    return (this.#agreement.lastFeatureSetOf(node) ?? 0) >= gate;
   }
 
   /** Whether this node may act without quorum, because of `no-quorum-policy=ignore`. */
@@ -384,7 +377,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
         }
         break;
       case 'alerted':
-        if (input.held === undefined || this.supports(passesOnAlerts)) this.#post(input);
+        this.#post(input);
         break;
       case 'remoteTold':
         this.#post({ ...input, type: 'relayed' });
@@ -458,8 +451,6 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
         this.#context.emit({ type: 'memberJoined', node, incarnation, isConflictFree: true });
     }
     if (dc !== this.#options.self) this.#dc.stepDown();
-    const outdated = this.#agreement.outdated;
-    if (outdated?.response === 'leave' && !this.#gracefulLeave.isUnderWay) this.#gracefulLeave.begin(outdated.text);
     // The join must precede the queued results. It carries older history, and would otherwise overwrite a failure that
     // is never reported again.
     this.#joinIfNeeded();

@@ -46,11 +46,3 @@ export { isUnguarded, persistentNodeStates } from './status/unguarded.ts';
 export { compareRanks, type Rank, rankIn } from './contract/rank.ts';
 export { runsWithoutQuorum } from './status/watchdogs.ts';
 export { leasesOf } from './status/leases.ts';
-export {
-  keepsDataNodes,
-  keepsVersions,
-  runsJobs,
-  rollsEveryRestart,
-  sharesConnections,
-  storesConcurrentProcedures,
-} from './contract/feature-set.ts';

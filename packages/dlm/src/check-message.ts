@@ -41,8 +41,6 @@ const message = Type.Union([
     has: Type.Array(name, { maxItems: lockspacesMax }),
     spaces: Type.Record(text, record, { maxProperties: lockspacesMax }),
     fileLocks: Type.Record(text, whole, { maxProperties: lockspacesMax }),
-    canCancel: Type.Optional(Type.Boolean()),
-    continuesNumbers: Type.Optional(Type.Boolean()),
   }),
   Type.Object({ kind: Type.Literal('wants'), space: name, want }),
   Type.Object({ kind: Type.Literal('stopped'), space: name, change: whole, hasFileLocks: Type.Boolean() }),

@@ -107,9 +107,6 @@ export type LockMessage =
       readonly spaces: Readonly<Record<string, LockspaceRecord>>;
       /** Number of byte-range requests applied to the sender's table, by lockspace. */
       readonly fileLocks: Readonly<Record<string, number>>;
-      /** Only for a member with feature set 15, which requires them from all members. */
-      readonly canCancel?: boolean;
-      readonly continuesNumbers?: boolean;
     }
   | { readonly kind: 'fileLock'; readonly space: string; readonly id: string; readonly request: FileRequest }
   | ({ readonly kind: 'fileTable' } & FileTable)

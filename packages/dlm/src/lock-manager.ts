@@ -173,8 +173,6 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
       wants: Object.fromEntries(this.#wants),
       has: [...this.#has],
       fileLocks: this.#fileLocks.counts,
-      canCancel: true,
-      continuesNumbers: true,
       spaces: Object.fromEntries([...this.#spaces].map(([name, space]) => [name, space.record])),
     });
   }

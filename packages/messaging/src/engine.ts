@@ -285,8 +285,6 @@ class MessagingEngine implements Engine {
       default:
         this.#names.readmit(input.node);
         return this.#membership.readmit(input.node);
-      case 'outdated':
-        return this.#membership.refuseOutdated(input);
     }
   }
 

@@ -20,7 +20,7 @@ import {
   type Reachability,
   recoveryClass,
 } from '@systole/cib';
-import { Controller, mayReceive, mayRun, remoteTerm, storesConcurrentProcedures } from '@systole/crm';
+import { Controller, mayReceive, mayRun, remoteTerm } from '@systole/crm';
 import { isRecovery } from '@systole/diagnostics/decision/remaining-actions';
 import { LockManager } from '@systole/dlm/lock-manager';
 import {
@@ -414,20 +414,6 @@ export class ClusterNode {
   /** Whether the DC has nothing to do, and no restart, move or relocation is about to continue. */
   get isClusterIdle(): boolean {
     return this.#crm.state.isSettled && !this.#operations.hasWork;
-  }
-
-  /** Only for feature set 15, which would ignore `status.concurrent` if it joined. */
-  get mayRunProceduresConcurrently(): boolean {
-    const members = this.cib.configuration.nodes.filter(({ type = 'member' }) => type === 'member');
-    return (
-      this.areMembersUpgraded &&
-      members.every(({ name }) => this.#crm.wasSeenToSupport(name, storesConcurrentProcedures))
-    );
-  }
-
-  /** Only for feature set 15. Offline members do not count. */
-  get areMembersUpgraded(): boolean {
-    return this.#crm.supports(storesConcurrentProcedures);
   }
 
   /** All that a busy cluster has left to do; undefined unless that is known. */

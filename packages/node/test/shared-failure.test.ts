@@ -16,8 +16,6 @@ import { isFailureShared } from '../src/routing/shared-failure.ts';
 const nowS = 1_800_000_000;
 const agent = { class: 'systemd', type: 'nginx' };
 const parts = { agent, meta: [], parameters: [], utilization: [], operations: { list: [] } };
-/** As a member of the previous release reports it, without a code. */
-const error = 'health check failed: status 502';
 
 function record(
   id: string,
@@ -45,7 +43,8 @@ const monitor = (agoS: number, more?: Partial<OperationRecord>) => record('monit
 const marked = (health: string, code: string = reasonCodes.checkFailed) => ({
   other: { [healthName]: health, [reasonCodeName]: code },
 });
-const failure = (agoS: number) => record('last_failure_0', 'monitor', 2, agoS, { exitCode: 1, exitReason: error });
+const failure = (agoS: number) =>
+  record('last_failure_0', 'monitor', 2, agoS, { exitCode: 1, other: { [reasonCodeName]: reasonCodes.checkFailed } });
 const stop = record('last_0', 'stop', 3, 1);
 
 const histories = {

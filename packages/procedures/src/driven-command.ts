@@ -58,7 +58,7 @@ export function* awaitFreeTurn(
 ): Steps<Procedure | undefined> {
   for (let end: number | undefined, reported = ''; ; yield* call('sleep', pollMs)) {
     const { cib, status, now, wall } = yield* run.observe();
-    const scope = status.mayRunProceduresConcurrently === true ? scopeIn?.(cib.configuration) : undefined;
+    const scope = scopeIn?.(cib.configuration);
     const [procedure] = conflictingProcedures(cib.status, { kind, scope });
     if (procedure === undefined || !status.quorate) return undefined;
     end ??= now + run.timeoutMs;

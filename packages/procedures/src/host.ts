@@ -21,16 +21,7 @@ export interface Observation {
   readonly cib: Cib;
   readonly status: Pick<
     StatusReport,
-    | 'node'
-    | 'quorate'
-    | 'nodes'
-    | 'resources'
-    | 'lockspaces'
-    | 'timeZone'
-    | 'selfFencing'
-    | 'degraded'
-    | 'forcedStops'
-    | 'mayRunProceduresConcurrently'
+    'node' | 'quorate' | 'nodes' | 'resources' | 'lockspaces' | 'timeZone' | 'selfFencing' | 'degraded' | 'forcedStops'
   > & {
     readonly quorum: Pick<StatusReport['quorum'], 'state'>;
   };

@@ -1,6 +1,6 @@
 /** What a member knows about a job, for the decisions in `services/src/jobs`. */
 import { type Cib, clusterOption, type NodeState, policyInput, resourceIdOf, type ResourceHistory } from '@systole/cib';
-import { isActive, isPending, nodeState, runsJobs } from '@systole/crm';
+import { isActive, isPending, nodeState } from '@systole/crm';
 import { readClusterState } from '@systole/pe';
 import type { JobSituation } from '@systole/services/jobs/tend';
 import { onlyWith } from './one-resource.ts';
@@ -36,14 +36,14 @@ function isEnabled(whole: Cib, resource: string, self: string, present: { now: n
   return !isMaintenance && !isLeaving && instances.some(({ isManaged, isDisabled }) => isManaged && !isDisabled);
 }
 
-/** Undefined while the member cannot change the CIB, and during an upgrade from a release without jobs. */
+/** Undefined while the member cannot change the CIB. */
 export function jobSituation(
   { node, wall, timeZone }: Pick<StatusSources, 'node' | 'wall' | 'timeZone'>,
   resource: string,
 ): JobSituation | undefined {
   const { cib, self, controller } = node;
   const { quorum, isAgreed, dc } = controller.state;
-  if (quorum !== 'held' || !isAgreed || !controller.supports(runsJobs)) return undefined;
+  if (quorum !== 'held' || !isAgreed) return undefined;
   // In a split brain of two nodes, both have quorum until one has fenced the other.
   const mayHaveRival = (): boolean =>
     node.isTwoNodeMode &&

@@ -248,7 +248,7 @@ export function statusReport(
     }),
     ...defined({ hotStandbys, rollingRestarts }),
     ...storedProcedures(proceduresIn(cib.status).map(withoutInput)),
-    mayRunProceduresConcurrently: node.mayRunProceduresConcurrently,
+    mayRunProceduresConcurrently: true,
     ...(alerts.length === 0 ? {} : { alertFailures: alerts }),
     ...(outdated.length === 0 ? {} : { outdatedCopies: outdated }),
     ...serviceVersions(cib),

@@ -45,7 +45,7 @@ export function changesMissingIn(
   ours: ReplicaState,
   except?: string,
 ): readonly ConfigurationRecord[] {
-  // A member with feature set 15 may store the same record without its origin.
+  // A migration may have added the origin on one side only.
   const textOf = (record: ConfigurationRecord): string => JSON.stringify({ ...record, origin: undefined });
   const known = new Set(theirs.records.map(textOf));
   // If their history is full, changes older than its first record cannot be compared, so assume that both sides have

@@ -276,8 +276,6 @@ export type CrmEffect =
     }
   /** Replaces the set of nodes whose power state the fencer polls. */
   | { readonly type: 'watchPower'; readonly targets: readonly string[] }
-  /** This run of the node must not be a member, because its release is too old. */
-  | { readonly type: 'outdated'; readonly node: string; readonly incarnation: number }
   /** A lost node's grace period has begun: flap damping must not keep it out. */
   | { readonly type: 'expectReturn'; readonly node: string; readonly withinMs: number }
   /** A node is a full member: it has reported which resources it is running. */

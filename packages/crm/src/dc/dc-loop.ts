@@ -14,7 +14,6 @@ import type { DcTransitions } from './dc-transitions.ts';
 import { TransitionDelay } from './transition-delay.ts';
 import { listedMax, noWaitingActions, waitingActions } from './waiting-actions.ts';
 import { exclusivityBarrier, type PlanningReadiness } from './planning-readiness.ts';
-import { probesAfterMaintenance } from '../contract/feature-set.ts';
 import { report } from '../contract/reports.ts';
 import type { FencingGrace } from '../member/fencing-grace.ts';
 import type { LocalQuorum } from '../member/local-quorum.ts';
@@ -267,8 +266,7 @@ export class DcLoop {
     if (!this.#machine.matches({ dc: 'scheduling' })) return;
     const verdict = dc.changes.runEnded();
     const { unmanaged = nothingUnmanaged } = outcome.transition;
-    if (context.supports(probesAfterMaintenance) && !isRecorded(context.cib(), unmanaged))
-      return this.#recordUnmanaged(unmanaged, verdict);
+    if (!isRecorded(context.cib(), unmanaged)) return this.#recordUnmanaged(unmanaged, verdict);
     if (!verdict.isCurrent) return this.#useStalePlan(plan, verdict);
     if (!this.#isLimited) dc.pending.endNeedlessWaits(outcome.transition);
     const until = this.#delay.delayOf(plan);

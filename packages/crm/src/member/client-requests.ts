@@ -12,7 +12,6 @@ import {
   clusterStopAttribute,
   type Conflict,
   formatVersion,
-  deletingOutcomes,
   type ReplicaState,
   requestsClusterStop,
 } from '@systole/cib';
@@ -20,7 +19,6 @@ import { timeoutMessage, unreachable } from '@systole/kernel';
 import type { Answer, ClientRequest, CrmInput, CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
 import { type ChangeMessage, clusterAuthor, type ControllerMessage } from '../contract/messages.ts';
-import { storesConcurrentProcedures } from '../contract/feature-set.ts';
 import { targetIncarnation, nodeState } from '../status/node-state.ts';
 import { AttributeDampening, dampenedMax } from './attribute-dampening.ts';
 import { outcomeIn } from './request-outcome.ts';
@@ -287,9 +285,7 @@ export class ClientRequests {
     const { change, user, command, origin, ifEpoch } = request;
     const message: ChangeMessage = {
       type: 'change',
-      change: this.#context.supports(storesConcurrentProcedures)
-        ? change
-        : deletingOutcomes(this.#context.cib(), change),
+      change,
       user,
       at: Math.floor(this.#options.wallClock() / 1000),
       ...(command === undefined ? {} : { command }),

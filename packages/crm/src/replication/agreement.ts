@@ -12,7 +12,6 @@
  * member with a CIB joins, or an operator forces the cluster to proceed.
  */
 import { type CibVersion, compareVersions, formatVersion, type Replica, type ReplicaState } from '@systole/cib';
-import { migrateHistory } from '@systole/cib/migrations';
 import type { QueueUsage } from '@systole/kernel';
 import { reconciled } from './apply-message.ts';
 import type { CrmInput, CrmOptions, LastCommit } from '../contract/contract.ts';
@@ -25,7 +24,6 @@ import { gaveWay, wasInterrupted } from './superseded.ts';
 import type { MessageQueue } from './message-queue.ts';
 import type { LocalNodeState } from '../member/local-node-state.ts';
 import { newestCibHolderOf, dcOf, losersOf, offerOf } from './newest-cib-and-dc.ts';
-import { type OutdatedMembers, outdatedMembers } from './outdated-members.ts';
 import { type Ranking, rankingAfter, rankingAtStart, type RankingEvent, rankOfChange } from './ranking.ts';
 import { joinState, splitState } from './state-parts.ts';
 import { candidates, type View } from './view.ts';
@@ -95,11 +93,6 @@ export class Agreement {
     return Math.min(...(this.#view?.members ?? []).map(({ name }) => this.#featuresOf(name)), featureSet);
   }
 
-  /** The feature set with which a node was last a member. Undefined if that was before this daemon started. */
-  lastFeatureSetOf(name: string): number | undefined {
-    return this.#features.get(name);
-  }
-
   #featuresOf(name: string): number {
     return this.#features.get(name) ?? featureSet;
   }
@@ -138,12 +131,6 @@ export class Agreement {
     const rest =
       previous === undefined ? 'an empty configuration' : `an older configuration (${formatVersion(previous.version)})`;
     return `${summary}, and no member has a copy: start a node that has one, or run "systole quorum force" to continue with ${rest}`;
-  }
-
-  /** Set if a member is older than the previous release. */
-  get outdated(): OutdatedMembers | undefined {
-    const view = this.#view;
-    return view === undefined || view.hellos.size < view.members.length ? undefined : outdatedMembers(candidates(view));
   }
 
   /** Lets the members proceed with whatever CIB they have. The others learn of it from the next view's `hello`. */
@@ -226,15 +213,7 @@ export class Agreement {
       ...[...view.hellos].map(([name, member]) => [name, member.featureSet] as const),
     ]);
     const { options, replica, messageQueue } = this.#parts;
-    const { loss, outdated } = this;
-    if (outdated !== undefined) {
-      const { nodes, text, response } = outdated;
-      this.#parts.context.emit(report('error', 'node.outdated', text, { nodes }));
-      for (const { name: node, incarnation } of view.members)
-        if (response === 'exclude' && nodes.includes(node))
-          this.#parts.context.emit({ type: 'outdated', node, incarnation });
-      if (response !== 'leave') return;
-    }
+    const { loss } = this;
     if (loss !== undefined) {
       this.#parts.context.emit(report('error', 'cib.lost', loss, {}));
       return;
@@ -261,13 +240,11 @@ export class Agreement {
   }
 
   /** Adopts the newest CIB. All members do so, including the one that sent it. */
-  stateDelivered(from: string, { replica: sent }: Extract<ControllerMessage, { type: 'state' }>): void {
+  stateDelivered(from: string, { replica: theirs }: Extract<ControllerMessage, { type: 'state' }>): void {
     const view = this.#view;
     if (view === undefined || view.agreedAt !== undefined) return;
     const heard = candidates(view);
     if (heard.length < view.members.length || newestCibHolderOf(heard).name !== from) return;
-    if (this.outdated?.response === 'exclude') return;
-    const theirs = migrateHistory(sent);
     const { options, replica, localState, replaced, agreed } = this.#parts;
     const before = replica.cib;
     localState.remember(before);

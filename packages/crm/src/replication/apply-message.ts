@@ -5,7 +5,7 @@
  */
 import { afterStatusChange, applyChange, type Cib, type Conflict, isRemoteAgent } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
-import { featureSet, survivesRefusedStops } from '../contract/feature-set.ts';
+import { featureSet } from '../contract/feature-set.ts';
 import type { Attributes, Cleaned, ControllerMessage, Perform, Position, Relayed } from '../contract/messages.ts';
 import { clusterStopTime, withAllShuttingDown } from '../status/cluster-stop.ts';
 import { withUnmanaged } from '../status/ended-maintenance.ts';
@@ -128,10 +128,9 @@ function effectOf(
     }
     case 'result': {
       const result = { node: from, ...message };
-      const after =
-        commonFeatureSet >= survivesRefusedStops && isRefusedWhileWorking(cib, result)
-          ? withRefusal(cib, result)
-          : withFencingFailure(withResult(cib, result), result);
+      const after = isRefusedWhileWorking(cib, result)
+        ? withRefusal(cib, result)
+        : withFencingFailure(withResult(cib, result), result);
       const heard = affectsState(message.record) ? withArrivalKnown(after, from, message.resource) : after;
       const isStarted = isStart(message.record) && message.hasSucceeded;
       const known = isStarted ? withDeparturesOver(heard, from, message.resource) : heard;

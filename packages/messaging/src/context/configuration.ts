@@ -67,7 +67,7 @@ export const timingProfiles = {
 } as const satisfies Record<string, Timing>;
 
 /** Each release adds a protocol version, and keeps only that of the previous release. Older peers never share a view with it. */
-export const protocolRange = { min: 3, max: 4 } as const;
+export const protocolRange = { min: 4, max: 5 } as const;
 
 /**
  * The remaining protocol timers, in milliseconds, derived from the three configured ones. `docs/design/protocol.md`

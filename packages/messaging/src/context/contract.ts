@@ -165,8 +165,6 @@ export type EngineInput =
   | { readonly type: 'resources'; readonly present: boolean }
   /** The operator readmits a flap-damped node immediately, or lets another machine take over its name. */
   | { readonly type: 'readmit'; readonly node: NodeId }
-  /** The application has found that this run of the node is of a release that is too old. */
-  | { readonly type: 'outdated'; readonly node: NodeId; readonly incarnation: number }
   /** A lost node is in its fencing grace period: flap damping must not keep it out until it is fenced. */
   | { readonly type: 'expectReturn'; readonly node: NodeId; readonly withinMs: number }
   /** The node was fenced or has shut down, and runs no resources. Another machine may now use its name. */

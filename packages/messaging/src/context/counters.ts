@@ -53,7 +53,6 @@ const zeros = {
   refusedStale: 0,
   refusedCannotHear: 0,
   refusedWouldDrop: 0,
-  refusedVersion: 0,
   refusedConfiguration: 0,
   pauses: 0,
   restartsSeen: 0,

@@ -146,10 +146,6 @@ export class Acceptor {
       counters.refusedCannotHear += 1;
       return { why: 'cannotHear', missing };
     }
-    if (members.some(({ node, incarnation }) => this.#peers.get(node)?.outdatedIncarnation === incarnation)) {
-      counters.refusedVersion += 1;
-      return { why: 'wouldDrop', missing: [] };
-    }
     const current = this.#currentView;
     if (!current.active || current.frozen || !this.#quorum.isViewQuorate) return undefined;
     const dropsMember = !current.isMember(from) && this.#omitsReachableMember(members);

@@ -115,7 +115,7 @@ export class Evaluation {
   /** Whether the peer is eligible to share a view with this node, connectivity aside. */
   mayMerge(peer: Peer): boolean {
     const { configuration } = this.#context;
-    if (this.isLeaving(peer) || peer.incarnation === peer.outdatedIncarnation) return false;
+    if (this.isLeaving(peer)) return false;
     const member = this.#membership.view.members.find(({ node }) => node === peer.node);
     // A restarted member takes two view changes: one removes the old incarnation, and the next admits the new one.
     if (member !== undefined && member.incarnation !== peer.incarnation) return false;
@@ -243,7 +243,6 @@ export class Evaluation {
     const member = this.#membership.view.members.find((one) => one.node === node);
     if (peer === undefined || member === undefined) return 0;
     if (peer.incarnation !== member.incarnation || this.isLeaving(peer) || this.#damping.isEvicted(node)) return 0;
-    if (peer.incarnation === peer.outdatedIncarnation) return 0;
     const moved = this.#membership.leftUsBehind.get(node);
     if (moved !== undefined) {
       // After a local pause, the members that moved on need a round trip and a heartbeat to report this node as heard.

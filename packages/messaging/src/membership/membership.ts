@@ -406,14 +406,6 @@ export class Membership {
 
   // ------------------------------------------------------------ operator requests and timers
 
-  refuseOutdated({ node, incarnation }: Identity): void {
-    const peer = this.#peers.get(node);
-    if (peer?.incarnation !== incarnation) return;
-    peer.outdatedIncarnation = incarnation;
-    peer.release = 'earlier';
-    this.scheduleEvaluation();
-  }
-
   readmit(node: NodeId): void {
     this.damping.readmit(node);
     this.scheduleEvaluation();

@@ -100,8 +100,6 @@ export class Peer {
   sessionNumber = 0;
   protocolMin = 0;
   protocolMax = 0;
-  /** A run that is too old, although it has the protocol version of feature set 15. */
-  outdatedIncarnation: number | undefined;
   /** Set if the peer's release cannot share a cluster with this one. */
   release: 'earlier' | 'later' | undefined;
   generation: Generation = { number: noGeneration, isRestored: false };

@@ -169,12 +169,11 @@ export class DatagramReceiver {
   }
 
   /** Records the peer's protocol versions. Nodes without a common version never share a view. */
-  #noteProtocol(peer: Peer, { protocolMin, protocolMax, incarnation }: Prefix): void {
+  #noteProtocol(peer: Peer, { protocolMin, protocolMax }: Prefix): void {
     peer.protocolMin = protocolMin;
     peer.protocolMax = protocolMax;
     const { min, max } = this.#context.configuration.protocol;
-    const isOutdated = protocolMax < min || incarnation === peer.outdatedIncarnation;
-    const release = isOutdated ? 'earlier' : protocolMin > max ? 'later' : undefined;
+    const release = protocolMax < min ? 'earlier' : protocolMin > max ? 'later' : undefined;
     if (release !== undefined && release !== peer.release)
       this.#context.report('noCommonProtocol', { node: peer.node, release });
     peer.release = release;

@@ -120,7 +120,7 @@ function readReport(from: ByteReader): Report {
     protocolMin: from.u8(),
     protocolMax: from.u8(),
   };
-  from.u32(); // feature bits
+  from.u32(); // reserved
   const [memory, ...more] = readMemories(from);
   if (memory === undefined || more.length > 0) from.failed = true;
   return { ...report, memory: memory as Report['memory'] };
@@ -137,7 +137,7 @@ function readInstallation(from: ByteReader): Frame {
   const members = readIdentities(from);
   const groups = from.list(from.u8(), 15, () => readGroup(from));
   const protocol = from.u8();
-  from.u32(); // feature bits
+  from.u32(); // reserved
   const memories = readMemories(from);
   if (memories.length !== members.length) from.failed = true;
   const left = readIdentities(from);

@@ -12,9 +12,6 @@ import type { Entry, Frame, Group, HeartbeatFrame, Range, Report } from './frame
 import { rangesMax } from './limits.ts';
 import type { Identity, ViewTag } from '../view/view.ts';
 
-/** Only for a member with feature set 15, which uses each of five behaviors only if all members set its bit. */
-const featureBits = 0b11111;
-
 const writeTag = (to: ByteWriter, { number, hash }: ViewTag): void => {
   to.u48(number);
   to.u32(hash);
@@ -105,7 +102,7 @@ function writeReport(to: ByteWriter, report: Report): void {
   to.u32(report.durable);
   to.u8(report.protocolMin);
   to.u8(report.protocolMax);
-  to.u32(featureBits);
+  to.u32(0); // reserved
   writeMemories(to, [report.memory]);
 }
 
@@ -143,7 +140,7 @@ function writeBody(to: ByteWriter, frame: Frame): void {
       to.u8(frame.groups.length);
       for (const group of frame.groups) writeGroup(to, group);
       to.u8(frame.protocol);
-      to.u32(featureBits);
+      to.u32(0); // reserved
       writeMemories(to, frame.memories);
       return writeIdentities(to, frame.left);
     case 'recovered':

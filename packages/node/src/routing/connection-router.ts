@@ -1,5 +1,5 @@
 /** Connects the floating addresses' connection lists to messaging, and to the host, which reads and tickles the connections. */
-import { type Controller, sharesConnections } from '@systole/crm';
+import type { Controller } from '@systole/crm';
 import { connectionLimit, type Tenure } from '../addresses/connection-list.ts';
 import { ConnectionSharing, readConnectionsMessage } from '../addresses/connection-sharing.ts';
 import type { ConnectionsObserved } from '../addresses/contract.ts';
@@ -25,7 +25,7 @@ export class ConnectionRouter {
 
   update(tenures: ReadonlyMap<string, Tenure>): void {
     const { isAgreed, viewNumber } = this.#crm.state;
-    this.#view = isAgreed && this.#crm.supports(sharesConnections) ? viewNumber : undefined;
+    this.#view = isAgreed ? viewNumber : undefined;
     this.#sharing.update(tenures, this.#view, this.#context.now());
     for (const resource of this.#logged) if (tenures.get(resource) !== 'sole') this.#logged.delete(resource);
     const resources = [...tenures].flatMap(([resource, tenure]) => (tenure === 'none' ? [] : [resource]));

@@ -76,7 +76,6 @@ export class CrmRouter {
       case 'readmit':
         enqueue({ for: 'messaging', input: { type: 'readmit', node: nodeIdOf(effect.node) } });
         break;
-      case 'outdated':
       case 'expectReturn':
         enqueue({ for: 'messaging', input: { ...effect, node: nodeIdOf(effect.node) } });
         break;

@@ -13,7 +13,6 @@ import {
   type NodeState,
   type OperationRecord,
   reasonCodeOf,
-  reasonCodes,
   resourceIdOf,
   unconditionalValues,
 } from '@systole/cib';
@@ -33,19 +32,10 @@ const spreadSeconds = 60;
  */
 type Evidence = 'passing' | 'failing' | 'tried' | 'unknown';
 
-/** Only for feature set 15, whose members report a failed check only in words. */
-function codeOf(record: OperationRecord): string | undefined {
-  const { exitReason = '' } = record;
-  const code = reasonCodeOf(record);
-  const isCoded = code !== undefined && code !== reasonCodes.checkFailing && code !== reasonCodes.notReady;
-  if (isCoded || !exitReason.startsWith('health check failed')) return code;
-  return /no answer in \d+ ms/u.test(exitReason) ? reasonCodes.checkTimedOut : reasonCodes.checkFailed;
-}
-
 function evidenceOf(operations: readonly OperationRecord[], own: FailingInstance, nowSeconds: number): Evidence {
   // An instance that does not respond at all has a fault of its own if the others respond with an error.
   const isAlike = (record: OperationRecord): boolean =>
-    isCheckFailure(codeOf(record)) && isCheckTimeout(codeOf(record)) === own.hasTimedOut;
+    isCheckFailure(reasonCodeOf(record)) && isCheckTimeout(reasonCodeOf(record)) === own.hasTimedOut;
   const isFailure = ({ id }: OperationRecord): boolean => id.endsWith('_last_failure_0');
   const done = operations.filter((one) => !isPending(one));
   const failure = done.find(isFailure);

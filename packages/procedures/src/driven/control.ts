@@ -17,20 +17,10 @@ import { lifting } from '../driven-steps.ts';
 import { refused, turnIsTaken } from '../run.ts';
 
 /** @throws SystoleError `refused`, with the holder and this procedure's scope in its details, if the turn is taken. */
-export function begun(
-  cib: Cib,
-  procedure: Procedure,
-  mayBeConcurrent: boolean,
-  resumes: (other: Procedure) => boolean,
-): Cib {
+export function begun(cib: Cib, procedure: Procedure, resumes: (other: Procedure) => boolean): Cib {
   // A procedure that has ended keeps its turn for a few seconds, only so that its logs can be read.
   const added = addProcedure(cib, procedure, (other) => hasEnded(other) || resumes(other));
   if (!added.ok) throw turnIsTaken(added.error, scopeOf(procedure));
-  const { procedure: first, concurrent } = added.value.status;
-  if (!mayBeConcurrent && first !== undefined && concurrent !== undefined)
-    throw refused(
-      `${describeProcedure(first)} is in progress, and a service can be changed at the same time only when all members are known to be upgraded; wait for it to finish`,
-    );
   return added.value;
 }
 

@@ -176,8 +176,6 @@ monitor_primary() {
 	if read_statuses; then
 		# The running primary has every acknowledged transaction, whatever has been written to its status.
 		[ "$own_status" = LATEST ] || { exclude_others && set_status "$self" LATEST; }
-		# Only for feature set 15, whose flag lists no node. It must not come to include a standby that is added later.
-		[ -z "$awaited" ] || [ -s "$run_dir/sync" ] || set_flag sync "$awaited"
 		offer_promotion
 		is_status_reliable
 		[ $health != 0 ] || is_probe || supervise_standbys ||

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # The actions of a resource that has the parameter rep_mode. They run ocf:heartbeat:pgsql, and let a former primary start again if its
-# data has not diverged. Only for feature set 15, whose recipe sets rep_mode for PostgreSQL 13 and earlier. Every other use of rep_mode
+# data has not diverged. An earlier recipe set rep_mode for PostgreSQL 13 and earlier. Every other use of rep_mode
 # goes with this file.
 #
 # That agent creates PGSQL.lock when it promotes a server, and refuses to start while the file exists. The lock is passed in two cases:

@@ -96,15 +96,6 @@ describe('the primary', () => {
     expect(statuses(machine)).toEqual(['LATEST', 'DISCONNECT', sync]);
   });
 
-  test('that the previous release has promoted does not wait for an added standby', () => {
-    const machine = primary();
-    machine.write('run/pgsql-db/sync', '');
-    machine.nodeList = 'n1 n2';
-    machine.perform('reload-agent').act('monitor');
-    machine.nodeList = 'n1 n2 n3';
-    expect(setting(machine.perform('reload-agent'), 'synchronous_standby_names')).toBe(`'"n2"'`);
-  });
-
   test('replaces a standby whose node has been removed from the cluster', () => {
     const machine = primary();
     machine.set({ removed_node: 'n2', stream: '- - - - -' });

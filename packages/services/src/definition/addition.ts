@@ -102,7 +102,6 @@ export function planAddition(
     tops,
     ids,
     outside,
-    canEnable: true,
     endpoints: endpointsOf(configuration, name),
   };
 }

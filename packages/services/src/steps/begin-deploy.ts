@@ -53,8 +53,7 @@ export function beginDeploy(
   present: Present,
   request: DeployRequest,
   { node, ...author }: Pick<TurnClaim, 'runId' | 'user' | 'node'>,
-  mayBeConcurrent = false,
 ): Cib {
   const claim = deployClaim(planRoll(cib, present, request), node);
-  return beginProcedure(cib, claim, { ...author, holder: node }, { now: present.now, mayBeConcurrent });
+  return beginProcedure(cib, claim, { ...author, holder: node }, { now: present.now });
 }

@@ -49,8 +49,6 @@ export interface ServiceAddition extends Startup {
   readonly ids: readonly string[];
   /** In the order in which they start. */
   readonly outside: readonly OutsideCopies[];
-  /** Only for a member with feature set 15, which otherwise disables the units last. */
-  readonly canEnable: true;
   readonly endpoints: Endpoints;
 }
 

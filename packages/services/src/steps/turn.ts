@@ -20,7 +20,6 @@ import type { ServiceChange } from './steps.ts';
 interface Circumstances {
   /** Unix time in milliseconds. */
   readonly now: number;
-  readonly mayBeConcurrent: boolean;
   /** Whether the definition of a service has changed since that epoch, which only the history can tell. */
   readonly isRedefined?: (service: string, since: number) => boolean;
 }
@@ -37,26 +36,21 @@ function isOutdated(cib: Cib, claim: DrivenClaim, isRedefinedSince: (epoch: numb
  *
  * @throws SystoleError `refused` if its plan is outdated, or a conflicting procedure is in progress.
  */
-export function beginProcedure(
-  cib: Cib,
-  claim: DrivenClaim,
-  author: Author,
-  { now, mayBeConcurrent, isRedefined }: Circumstances,
-): Cib {
+export function beginProcedure(cib: Cib, claim: DrivenClaim, author: Author, { now, isRedefined }: Circumstances): Cib {
   const service = kinds.subjectOf(claim.kind, claim.input)?.service;
   // An outdated plan has no scope, so it would wait for every other procedure.
   if (service !== undefined && isOutdated(cib, claim, (epoch) => isRedefined?.(service, epoch) === true))
     throw new SystoleError('refused', `another command has changed ${service} in the meantime; try again`, {
       details: { isOutdated: true },
     });
-  const scope = mayBeConcurrent ? claimScope(cib.configuration, claim) : undefined;
+  const scope = claimScope(cib.configuration, claim);
   // A database setup that cannot be rolled back is resumed by starting it again.
   const resumes = (other: Procedure): boolean =>
     !isServiceProcedure(other) &&
     other.kind === claim.kind &&
     other.failure !== undefined &&
     other.data?.['remains'] !== undefined;
-  return begun(cib, newProcedure(claim, { ...author, service, scope }, now), mayBeConcurrent, resumes);
+  return begun(cib, newProcedure(claim, { ...author, service, scope }, now), resumes);
 }
 
 /** A command knows its full scope only after its checks. If it then finds the turn taken, it waits for that scope, and checks again. */

@@ -10,7 +10,7 @@ import { beginProcedure } from '../../src/steps/turn.ts';
 
 const carol = { user: 'carol', groups: ['staff'] };
 const author = { runId: 'run', user: 'carol', holder: 'n1', restrictedTo: carol };
-const circumstances = { now: 1e12, mayBeConcurrent: true };
+const circumstances = { now: 1e12 };
 
 const adding = (cib: Cib, script: string): Cib => ({
   ...cib,
@@ -86,7 +86,6 @@ test('during the procedure of a node, a service can be removed once all members 
   const busy = withProcedure(cluster, reboot);
   expect(finished(removing(busy)).status).toMatchObject({ procedure: reboot, outcomes: [{ result: 'succeeded' }] });
   const claim = restrictedClaim(busy, carol, asked('web'), 'n1');
-  expect(() => beginProcedure(busy, claim, author, { now: 0, mayBeConcurrent: false })).toThrow('upgraded');
   const change = { ...claim, kind: 'service-remove-volume' };
   expect(() => beginProcedure(busy, change, author, circumstances)).toThrow('only one procedure can run at a time');
 });

@@ -58,7 +58,6 @@ const addition: ServiceAddition = {
   tops: ['wiki'],
   ids: ['wiki'],
   outside: outsideOn('n1'),
-  canEnable: true,
 };
 
 const change: ServiceChange = {

@@ -103,7 +103,6 @@ describe('service add', () => {
       ids: ['new'],
       change,
       outside,
-      canEnable: true,
       endpoints: { ...endpoints, addresses: [] },
     };
     return begun(cib, 'service-add', input);

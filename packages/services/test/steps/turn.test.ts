@@ -24,7 +24,7 @@ const begin = (cib: Cib, isRedefined: boolean): Cib =>
     cib,
     { kind: 'service-set', node: 'n1', command: 'service set shop', input },
     { runId: 'run', user: 'root', holder: 'n1' },
-    { now: 0, mayBeConcurrent: true, isRedefined: () => isRedefined },
+    { now: 0, isRedefined: () => isRedefined },
   );
 
 test('a plan takes the turn despite unrelated changes', () => {

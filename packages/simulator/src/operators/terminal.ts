@@ -180,10 +180,10 @@ export class Terminal {
       }
       case 'begin': {
         const [claim, author] = args as Arguments<'begin'>;
-        const { cib, self, mayRunProceduresConcurrently: mayBeConcurrent } = this.#node ?? unavailable();
+        const { cib, self } = this.#node ?? unavailable();
         if ((procedureOfRun(cib.status, runId) ?? outcomeOfRun(cib.status, runId)) !== undefined) return undefined;
         const now = this.#machine.wall();
-        const after = beginProcedure(cib, claim, { ...author, holder: self }, { now, mayBeConcurrent });
+        const after = beginProcedure(cib, claim, { ...author, holder: self }, { now });
         return yield* this.#commit(`${claim.command}: starting`, cib, after);
       }
       case 'control': {
@@ -271,7 +271,6 @@ export class Terminal {
       nodes,
       resources,
       lockspaces,
-      mayRunProceduresConcurrently: node.mayRunProceduresConcurrently,
     };
     return {
       cib: node.cib,

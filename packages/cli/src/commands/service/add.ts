@@ -25,7 +25,7 @@ import { survey } from '../../shell/survey.ts';
 import { checkService } from './checks.ts';
 import { describeJob } from './jobs.ts';
 import { describeService, serviceRow } from './list.ts';
-import { needDataNodes, withDataChoice } from './local-data.ts';
+import { withDataChoice } from './local-data.ts';
 import { surveyNodes } from './nodes.ts';
 import { announcing, commandLine, inTurn, runService } from './procedure.ts';
 import { announce, needSuccess } from './report.ts';
@@ -80,7 +80,6 @@ async function addInTurn(context: Context, requested: ServiceRequest, command: s
   const chosen = await withDataChoice(context, given, everywhere);
   const request = withFirstDataNode(chosen, everywhere.programs, await context.client.status());
   const dataNode = request.definition['local-data'] && request.definition['data-from'];
-  if (dataNode !== undefined) await needDataNodes(context, name);
   const plan =
     request.storage && (await planVolume(context, cib.configuration, [request, request.storage], everywhere));
   const copies = plan?.volume.copies ?? (dataNode === undefined ? undefined : [{ node: dataNode }]);

@@ -9,7 +9,6 @@ import type { ServiceRequest } from '@systole/services/definition/request';
 import { admitLocally, overrideOf, printWarnings } from '../../shell/admission.ts';
 import type { Context } from '../../shell/context.ts';
 import { warnOfRiskyChange } from '../../shell/resilience.ts';
-import { needDataNodes } from './local-data.ts';
 
 /** @throws SystoleError `refused` with all problems, unless the command is forced. */
 export async function checkService(
@@ -20,7 +19,6 @@ export async function checkService(
   existing?: Existing,
 ): Promise<void> {
   const { name, definition, named } = request;
-  if (named.has('schedule') && definition.schedule !== undefined) await needDataNodes(context, name, '--schedule');
   const fencing = await fencingProblem(context, nodesToFence(request, surveys, before.configuration, existing));
   const { problems, warnings } = objectionsTo(
     request,

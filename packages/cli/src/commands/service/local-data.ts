@@ -7,7 +7,6 @@ import type { ServiceRequest } from '@systole/services/definition/request';
 import { isAnonymousVolume } from '@systole/services/state/service-data';
 import { foundDirectories } from '@systole/services/volume/setup-choice';
 import type { Context } from '../../shell/context.ts';
-import { anyProgram, survey } from '../../shell/survey.ts';
 import { surveyStorage } from './volume-survey.ts';
 
 const declarations = [
@@ -81,16 +80,4 @@ export async function withDataChoice(
   const [flag] = declarations.find(([option]) => option === answer) ?? [];
   if (flag === undefined) throw refusal;
   return { ...request, definition: { ...definition, [flag]: true }, named: new Set([...named, flag]) };
-}
-
-/** The policy engine of feature set 15 would start the service on any node. Its surveys lack a field. @throws SystoleError `refused` */
-export async function needDataNodes(context: Context, name: string, option = '--local-data'): Promise<void> {
-  const { nodes } = await survey(context, { name, ...anyProgram, isFull: true });
-  const old = nodes.filter(
-    ({ installation }) => installation !== undefined && installation.hasStoredData === undefined,
-  );
-  if (old.length > 0)
-    throw refused(
-      `${option} requires the current release of Systole on ${old.map(({ node }) => node).join(', ')}; finish the upgrade first`,
-    );
 }

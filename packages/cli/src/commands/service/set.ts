@@ -18,7 +18,6 @@ import type { Context } from '../../shell/context.ts';
 import { checkService } from './checks.ts';
 import { describeLoading, describeReconfiguration } from './interruptions.ts';
 import { describeService, serviceRow } from './list.ts';
-import { needDataNodes } from './local-data.ts';
 import { surveyNodes } from './nodes.ts';
 import { announcing, commandLine, inTurn, runService } from './procedure.ts';
 import { announce, needFulfilled, needSuccess } from './report.ts';
@@ -86,7 +85,6 @@ export async function changeService(
     const status = await context.client.status();
     const { nodes: activeNodes } = serviceRow(service, status);
     const asked = withKeptDataNode(wanted, dataNodeOf(cib.configuration, name) ?? activeNodes[0], status);
-    if (asked.named.has('data-from') && asked.definition['local-data']) await needDataNodes(context, name);
     const { request, surveys: found } = await surveyNodes(context, asked, cib.configuration, loaded.current);
     const files = filesToPublish(request.definition, loaded.current);
     const source = files && status.node;

@@ -1,6 +1,6 @@
 /** Records in the configuration where the services on this node have their data, so that the cluster still knows when the node is down or a mount is missing. */
 import { diff } from '@systole/cib';
-import { clusterAuthor, isActive, keepsDataNodes } from '@systole/crm';
+import { clusterAuthor, isActive } from '@systole/crm';
 import { listed, printable } from '@systole/kernel';
 import type { Logger } from '@systole/linux/system/log';
 import { dataRecordChanges, type NodeKnowledge, withDataRecordChanges } from '@systole/services/definition/data-nodes';
@@ -15,7 +15,6 @@ export async function recordDataNodes(
   { node, request, log }: RecorderParts,
   found: Pick<NodeKnowledge, 'observed' | 'mountsOf'>,
 ): Promise<void> {
-  if (!node.controller.supports(keepsDataNodes)) return;
   const { cib, self } = node;
   const active = Map.groupBy(
     cib.status.nodes.flatMap(({ id, name = id, history }) =>

@@ -3,7 +3,7 @@ import { access, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { NewVersion, NewVersionRequest } from '@systole/api';
 import { type Cib, echoesIn, type VersionReport, versionsOf, withoutCredentials, withQuorum } from '@systole/cib';
-import { keepsVersions, nodeState } from '@systole/crm';
+import { nodeState } from '@systole/crm';
 import { ignoreCodes, printable, SystoleError } from '@systole/kernel';
 import { replaceFile } from '@systole/linux/system/replace-file';
 import { archiveDirectory, packArchive, storeArchive, versionOf } from '@systole/machine/versions/archives';
@@ -84,8 +84,6 @@ export class VersionHost {
   /** @throws SystoleError `refused` if the files cannot be published. */
   async create({ name, files, release, isDryRun = false }: NewVersionRequest): Promise<NewVersion> {
     const { node, tasks, state } = this.#parts;
-    if (!node.controller.supports(keepsVersions))
-      throw new SystoleError('refused', '--files and "service deploy --run" require that all nodes are upgraded');
     this.#hasArchives = true;
     if (files !== undefined) {
       const input = { ...files, current: versionsOf(node.cib.configuration).get(name)?.files, isDryRun };

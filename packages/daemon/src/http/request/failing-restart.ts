@@ -4,15 +4,12 @@ import type { Gathered } from '@systole/api';
 import {
   allPrimitives,
   applyChange,
-  type Cib,
   type Configuration,
-  declaresRollingChanges,
   pendingOperations,
   resourcesWithin,
   restartId,
-  unconditionalValues,
 } from '@systole/cib';
-import { type Answer, rollsEveryRestart } from '@systole/crm';
+import type { Answer } from '@systole/crm';
 import type { NodeRequest } from '@systole/node';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
 import type { Backend } from './backend.ts';
@@ -27,30 +24,8 @@ function restartingPairs(configuration: Configuration): readonly string[] {
   return postgresqlPairs(configuration).flatMap(({ id }) => (primitives.has(id) ? id : []));
 }
 
-/** The requests that only a DC of this release obeys: all but those for a hot standby. */
-function newRequestsIn({ configuration }: Cib): ReadonlySet<string> {
-  const others = configuration.resources
-    .filter(({ kind, meta }) => kind !== 'clone' || !declaresRollingChanges(unconditionalValues(meta)))
-    .flatMap(resourcesWithin);
-  const requested = pendingOperations(configuration).flatMap((one) => (one.kind === 'restart' ? one.resources : []));
-  return new Set(requested.filter((id) => others.some((one) => one.id === id)));
-}
-
-export const awaitsUpgrade =
-  'nothing was restarted, because some nodes still run the previous release of Systole; finish the upgrade first';
-
-function refusalDuringUpgrade({ node }: Backend, request: NodeRequest): Answer | undefined {
-  if (request.type !== 'change' || node.controller.supports(rollsEveryRestart)) return undefined;
-  const after = applyChange(node.cib, request.change);
-  if (!after.ok || newRequestsIn(after.value).isSubsetOf(newRequestsIn(node.cib))) return undefined;
-  return { ok: false, code: 'refused', message: `${awaitsUpgrade}, or stop and start the resource` };
-}
-
-export const refusalOfRestart = async (backend: Backend, request: NodeRequest): Promise<Answer | undefined> =>
-  refusalDuringUpgrade(backend, request) ?? (await refusalOfFailingRestart(backend, request));
-
 /** Checks that PostgreSQL would start again. A node that does not answer is no reason to refuse, because the restart may be the repair. */
-async function refusalOfFailingRestart(backend: Backend, request: NodeRequest): Promise<Answer | undefined> {
+export async function refusalOfRestart(backend: Backend, request: NodeRequest): Promise<Answer | undefined> {
   if (request.type !== 'change' || request.override !== undefined) return undefined;
   const { cib } = backend.node;
   if (!JSON.stringify(request.change.edits).includes(restartId(''))) return undefined;

@@ -10,7 +10,6 @@ import {
   proceduresIn,
   withoutInput,
 } from '@systole/cib';
-import { rollsEveryRestart } from '@systole/crm';
 import { ok, SystoleError } from '@systole/kernel';
 import { type DrivenClaim, isDriven, restrictedUserOf } from '@systole/procedures/driven-record';
 import { controlled } from '@systole/procedures/driven/control';
@@ -22,7 +21,6 @@ import { changesRefused } from '@systole/status/disk-problems';
 import type { Backend } from '../request/backend.ts';
 import type { CallerAccess } from '../request/caller-access.ts';
 import type { Outcome, SomeHandlers } from '../request/dispatch.ts';
-import { awaitsUpgrade } from '../request/failing-restart.ts';
 
 type Empty = Readonly<Record<string, never>>;
 
@@ -72,16 +70,11 @@ export function procedureHandlers(backend: Backend) {
 
 function started({ node, wall }: Backend, access: CallerAccess, request: ProcedureRequest): Edited | undefined {
   const { runId, kind, input, isForced = false } = request;
-  const { cib, self, mayRunProceduresConcurrently: mayBeConcurrent } = node;
+  const { cib, self } = node;
   if ((procedureOfRun(cib.status, runId) ?? outcomeOfRun(cib.status, runId)) !== undefined) return undefined;
   const { caller, writesAll } = access;
   const asked = { kind, node: request.node, command: maskCommandLine(request.command), input };
   const claim = writesAll ? asked : restrictedClaim(cib, caller, asked, self);
-  // Only for feature set 15, which would execute the steps without checking the permissions.
-  if (!writesAll && !node.areMembersUpgraded)
-    throw new SystoleError('refused', `"${claim.command}" requires "write cib" until all members are upgraded`);
-  if (kind === 'deploy' && !node.controller.supports(rollsEveryRestart))
-    throw new SystoleError('refused', awaitsUpgrade);
   needSteps(claim, self);
   const author = {
     runId,
@@ -95,7 +88,7 @@ function started({ node, wall }: Backend, access: CallerAccess, request: Procedu
     return !earlier.ok || !isEqual({ ...seenIn(earlier.value, service) }, { ...seenIn(cib.configuration, service) });
   };
   return {
-    cib: beginProcedure(cib, claim, author, { now: wall(), mayBeConcurrent, isRedefined }),
+    cib: beginProcedure(cib, claim, author, { now: wall(), isRedefined }),
     command: `${claim.command}: starting`,
   };
 }
