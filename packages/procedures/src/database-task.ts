@@ -37,8 +37,6 @@ export interface DatabaseFacts {
   readonly before: StandAlone;
   /** Equal on the nodes that have the same credentials. */
   readonly fingerprint?: string;
-  /** The other members whose names it cannot resolve. */
-  readonly unresolved: readonly string[];
   /** What keeps it from being any server of the database. */
   readonly problems: readonly string[];
   /** What else applies if its data and its settings become the database's. */

@@ -1,7 +1,7 @@
 /**
  * Answers the tools that a replicated database's agent calls, for one of a two-node cluster's nodes. Its state is files in a directory:
- * NAME@NODE for each attribute, NODE.unclean while a node awaits fencing, and `cut-off` while no change can be committed. The file `changes`
- * lists the changes.
+ * NAME@NODE for each attribute, NODE.unclean while a node awaits fencing, NODE.address if its address differs from its name, and `cut-off`
+ * while no change can be committed. The file `changes` lists the changes.
  */
 import { appendFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -17,6 +17,11 @@ export function fakeDaemon(work: string, self: string, nodes: readonly string[])
 
   function answer([program, , ...args]: readonly string[]): readonly string[] | undefined {
     if (program === 'corosync-quorumtool') return ['Flags: 2Node Quorate'];
+    if (program === 'corosync-cmapctl')
+      return nodes.flatMap((node, index) => [
+        `nodelist.node.${index}.name (str) = ${node}`,
+        `nodelist.node.${index}.ring0_addr (str) = ${read(`${node}.address`) ?? node}`,
+      ]);
     if (program === 'crm_mon')
       return nodes.map((node) => `<node name="${node}" pending="false" unclean="${has(`${node}.unclean`)}"/>`);
     const after = (...options: readonly string[]) => args.find((_, index) => options.includes(args[index - 1] ?? ''));

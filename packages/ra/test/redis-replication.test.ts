@@ -166,3 +166,30 @@ describe('a primary', () => {
     expect((await monitored(withReplica, { ...promoted, [record]: both })).read(record)).toBe(both);
   });
 });
+
+describe("the primary's address comes from the daemon", () => {
+  const primary = info({ role: 'master', master_replid: fullId('new'), master_repl_offset: 150 });
+  const files = { ...synchronized, 'db-position@a': 'primary', 'a.address': '192.0.2.1', '192.0.2.1.INFO': primary };
+  const following = { ...files, 'run/redis-db/following': '0' };
+  const linkedTo = (host: string) => ({ master_host: host, master_port: 6379, master_link_status: 'up' });
+  const links = (node: Node): readonly string[] => orders(node).filter((one) => one.startsWith('REPLICAOF'));
+
+  test('a replica connects to it, and recognizes it afterwards', async () => {
+    const node = await monitored({}, files);
+    node.write('127.0.0.1.INFO', info({ ...replica, master_replid: fullId('new'), ...linkedTo('192.0.2.1') }));
+    await node.act('monitor');
+    expect([links(node), node.read('replication-db@b')]).toEqual([['REPLICAOF 192.0.2.1 6379'], 'in-sync']);
+  });
+
+  test.for([
+    ['a former address', '192.0.2.9', { 'run/redis-db/node-at.192.0.2.9': 'a' }],
+    ["the node's name", 'a', {}],
+  ] as const)('a link to %s moves there, and the replica stays in sync', async ([, host, marks]) => {
+    const node = await monitored(linkedTo(host), { ...following, ...marks });
+    expect([links(node), node.read('replication-db@b')]).toEqual([['REPLICAOF 192.0.2.1 6379'], 'in-sync']);
+  });
+
+  test('a working link is kept while that address does not respond', async () => {
+    expect(links(await monitored(linkedTo('a'), { ...following, '192.0.2.1.INFO': '(silent)' }))).toEqual([]);
+  });
+});

@@ -1,8 +1,7 @@
 /** What the daemon does to this machine's Redis or MariaDB server during a setup. Every task can be repeated. */
-import { lookup } from 'node:dns/promises';
 import { existsSync, rmSync, statfsSync } from 'node:fs';
 import type { Client, DatabaseSurveyRequest, ReplicationLogin } from '@systole/api';
-import { defined, ignoreCodes, SystoleError } from '@systole/kernel';
+import { defined, SystoleError } from '@systole/kernel';
 import type { DatabaseAnswer, DatabaseServer, ServerHandover } from '@systole/procedures/database-task';
 import type { DatabaseTask } from '@systole/procedures/task';
 import { credentialsDirectory, databaseKinds } from '@systole/services/databases/kinds';
@@ -38,12 +37,6 @@ function maskUnit(server: LocalDatabase): void {
   if (state !== undefined && state !== 'masked') systemctl('mask', server);
 }
 
-/** Debian maps a machine's own name to a loopback address, and a copied `/etc/hosts` may do so for another's. */
-async function resolves(node: string): Promise<boolean> {
-  const found = await lookup(node).catch(ignoreCodes('ENOTFOUND', 'EAI_AGAIN', 'EAI_FAIL'));
-  return found !== undefined && !/^(?:127\.|::1$)/u.test(found.address);
-}
-
 const directoryOf = ({ resource, parameters }: DatabaseServer): string =>
   parameters['credentials'] ?? credentialsDirectory(resource);
 
@@ -53,7 +46,6 @@ async function survey(request: DatabaseSurveyRequest): Promise<DatabaseAnswer> {
   const secrets = readSecrets(directoryOf(request));
   const hasCredentials = secrets !== undefined;
   const { bavail, bsize } = statfsSync(server.dataDirectory);
-  const resolved = await Promise.all(request.nodes.map(resolves));
   return {
     server: {
       parameters: server.parameters,
@@ -64,7 +56,6 @@ async function survey(request: DatabaseSurveyRequest): Promise<DatabaseAnswer> {
       freeBytes: bavail * bsize,
       before: { isRunning: await server.isRunning(), hasCredentials, ...defined({ unitState: unitState(server) }) },
       ...defined({ fingerprint: secrets && fingerprintOf(secrets) }),
-      unresolved: request.nodes.filter((_, index) => resolved[index] !== true),
     },
   };
 }

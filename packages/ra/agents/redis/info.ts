@@ -5,6 +5,8 @@ import type { Replica } from '../../src/replication/standbys.ts';
 
 export interface Info extends Server, RedisHistory {
   readonly keys: number;
+  /** The address to which it connects. `upstream` is that node's name. */
+  readonly upstreamHost: string | undefined;
   readonly upstreamPort: number;
   readonly aof: {
     readonly isEnabled: boolean;
@@ -49,14 +51,16 @@ export function parseInfo(text: string, port: number): Info | undefined {
   const hasFailed = (name: string): boolean => (lines.get(name) ?? 'ok') !== 'ok';
   const lists = (pattern: RegExp): readonly ReadonlyMap<string, string>[] =>
     [...lines].filter(([name]) => pattern.test(name)).map(([, list]) => fieldsOf(list));
-  const upstream = lines.get('master_host');
+  const upstream =
+    lines.get('master_host') === nowhere[0] && number('master_port') === 0 ? undefined : lines.get('master_host');
   const isLinked = lines.get('master_link_status') === 'up';
   return {
     isPrimary: lines.get('role') === 'master',
     isLoading: number('loading') !== 0,
     isCopying: number('master_sync_in_progress') !== 0,
     cannotSave: hasFailed('rdb_last_bgsave_status') || hasFailed('aof_last_write_status'),
-    upstream: upstream === nowhere[0] ? undefined : upstream,
+    upstream,
+    upstreamHost: upstream,
     upstreamPort: number('master_port'),
     link: isLinked ? (number('master_last_io_seconds_ago') > silentLinkS ? 'silent' : 'up') : 'down',
     lineage: lines.get('master_replid')?.slice(0, -omittedDigits) ?? '',

@@ -5,6 +5,7 @@
 import { hash } from 'node:crypto';
 import { missingCredentials } from '../../drivers/replication/credentials.ts';
 import { messageOf, now } from '../../drivers/replication/instance.ts';
+import { upstreamAddress } from '../../drivers/replication/upstream.ts';
 import type { Info } from './info.ts';
 import type { RedisServer } from './server.ts';
 import { account } from './settings.ts';
@@ -63,27 +64,29 @@ export async function replicateFrom(server: RedisServer, primary: string): Promi
     if (server.settings.tls === undefined) await server.send(['CONFIG', 'SET', 'tls-replication', 'no']);
     else await configure(server, { 'tls-replication': 'yes' });
   }
-  await server.order('REPLICAOF', primary, String(replicationPort(server)));
+  await server.order('REPLICAOF', await upstreamAddress(server.instance, primary), String(replicationPort(server)));
 }
 
 /**
- * Moves a working link to the other port after the parameter `tls` has changed. The replica continues where it was. Returns a problem if
- * that port stays unreachable, because the next failover would need it.
+ * Moves the link after the parameter `tls`, or the primary's address, has changed. The replica continues where it was. Returns a problem
+ * if the new port stays unreachable, because the next failover would need it.
  */
 export async function updateLink(
   server: RedisServer,
-  { upstream, upstreamPort, isCopying }: Info,
+  { upstream, upstreamHost, upstreamPort, isCopying }: Info,
 ): Promise<string | undefined> {
   const {
     settings,
-    instance: { marks },
+    instance: { marks, cluster },
   } = server;
   const port = replicationPort(server);
-  const isDue = settings.credentials !== undefined && upstream !== undefined && !isCopying && upstreamPort !== port;
+  const host = upstream && (await cluster.addressOf(upstream));
+  const hasMoved = upstreamHost !== host || (settings.credentials !== undefined && upstreamPort !== port);
+  const isDue = upstream !== undefined && !isCopying && hasMoved;
   if (isDue && (await server.readOn(upstream, newPortMs))?.isPrimary !== true) {
     if (!marks.has('old-port')) marks.set('old-port', String(now()));
     return now() - Number(marks.get('old-port')) > settings.maxLagMs
-      ? `cannot connect to ${upstream} on TCP port ${port}, so replication would break after a failover; open that port in the firewall`
+      ? `cannot connect to ${upstream} at ${host} on TCP port ${port}, so replication would break after a failover; open that port in the firewall`
       : undefined;
   }
   marks.delete('old-port');

@@ -4,7 +4,7 @@
 <version>1.1</version>
 <longdesc lang="en">Runs a Redis server in a promotable clone with notify=true. Of the replicas that were in sync, the one with the
 newest data is promoted. A server that has restarted is promoted only if no other can have newer data, and the first promotion waits
-for all servers. A former primary rejoins as a replica. Replicas connect to the primary by its node name. "systole redis setup" creates this resource.</longdesc>
+for all servers. A former primary rejoins as a replica. Replicas connect to the primary at its address on the cluster's first link. "systole redis setup" creates this resource.</longdesc>
 <shortdesc lang="en">replicated Redis that promotes the newest data</shortdesc>
 <parameters>
 <parameter name="config" unique-group="config">

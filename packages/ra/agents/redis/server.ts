@@ -1,6 +1,7 @@
 /** Queries the Redis server of this node, and explains its failures. Nothing here depends on the cluster. */
 import { readIfPresent } from '@systole/linux/system/optional-file';
 import { fullDisk, type Instance, now, readOwnedFile } from '../../drivers/replication/instance.ts';
+import { upstreamNode } from '../../drivers/replication/upstream.ts';
 import type { Connect, Connection, Endpoint, Reply } from './connection.ts';
 import { type Info, parseInfo } from './info.ts';
 import { account, type Settings } from './settings.ts';
@@ -44,7 +45,7 @@ export class RedisServer implements Disposable {
 
   [Symbol.dispose](): void {
     this.#connection.close();
-    for (const peer of this.#peers.values()) void peer.then(({ close }) => close());
+    for (const peer of this.#peers.values()) void Promise.allSettled([peer.then(({ close }) => close())]);
   }
 
   send(command: readonly string[], timeoutMs: number = this.settings.responseMs): Promise<Reply> {
@@ -81,8 +82,8 @@ export class RedisServer implements Disposable {
     const info = reply.type === 'answer' ? parseInfo(reply.text, this.settings.port) : undefined;
     if (info === undefined) return reply;
     if (info.aof.hasWriteError) this.instance.marks.set('aof-damaged', '');
-    this.info = info;
-    return info;
+    this.info = { ...info, upstream: info.upstreamHost && upstreamNode(this.instance, info.upstreamHost) };
+    return this.info;
   }
 
   /** Does not wait long for a server that a monitor has found hung. */
@@ -91,7 +92,8 @@ export class RedisServer implements Disposable {
   }
 
   /** Connects as a replica would. Like Redis, it checks who has signed the certificate, but not its name. */
-  async #peer(host: string): Promise<Endpoint> {
+  async #peer(node: string): Promise<Endpoint> {
+    const host = await this.instance.cluster.addressOf(node);
     const { credentials, tls } = this.settings;
     const password = credentials?.password;
     const plain = { ...this.settings, host, socket: '', ...(password && { login: { username: account, password } }) };
@@ -101,9 +103,9 @@ export class RedisServer implements Disposable {
   }
 
   /** The replication state of another node's server, if it responds in time. */
-  async readOn(host: string, timeoutMs: number): Promise<Info | undefined> {
-    const open = async (): Promise<Connection> => this.#connect(await this.#peer(host), this.instance.call.signal);
-    const connection = await this.#peers.getOrInsertComputed(host, open);
+  async readOn(node: string, timeoutMs: number): Promise<Info | undefined> {
+    const open = async (): Promise<Connection> => this.#connect(await this.#peer(node), this.instance.call.signal);
+    const connection = await this.#peers.getOrInsertComputed(node, open);
     const { type, text } = await connection.send(['INFO', 'replication'], timeoutMs);
     return type === 'answer' ? parseInfo(text, this.settings.port) : undefined;
   }

@@ -18,10 +18,21 @@ import { awaiting } from './steps.ts';
 /** The exit code of a query for an attribute that no node has. */
 const noSuchAttribute = 105;
 
+/** Each member's address on its first link, from the keys of `corosync-cmapctl`. A node that has never been seen may have none. */
+function parseAddresses(keys: string): ReadonlyMap<string, string> {
+  const names = new Map(keys.matchAll(/^(\S+)\.name \(str\) = (.+)$/gmu).map(([, key = '', name = '']) => [key, name]));
+  if (names.size === 0) throw new Error("cannot parse the cluster's list of nodes");
+  const addresses = new Map<string, string>();
+  for (const [, key = '', address = ''] of keys.matchAll(/^(\S+)\.ring\d+_addr \(str\) = (.+)$/gmu))
+    addresses.getOrInsert(names.get(key) ?? key, address);
+  return addresses;
+}
+
 export class ClusterTools implements Cluster {
   readonly #call: AgentCall;
   readonly #resource: string;
   readonly #self: string;
+  #addresses: ReadonlyMap<string, string> | undefined;
 
   constructor(call: AgentCall, resource: string, self: string) {
     this.#call = call;
@@ -50,6 +61,15 @@ export class ClusterTools implements Cluster {
     const output = await this.#run(argv, toleratedCode);
     if (output === undefined) throw new Error('cannot read the replication state from the cluster');
     return output;
+  }
+
+  /**
+   * A member's IP address on the cluster's first link, so that replication does not depend on DNS. It is read once in each action.
+   * A remote node is on no link, and is reached by its name.
+   */
+  async addressOf(node: string): Promise<string> {
+    this.#addresses ??= parseAddresses(await this.#read(['corosync-cmapctl', 'nodelist.node.']));
+    return this.#addresses.get(node) ?? node;
   }
 
   /** A transient attribute, by node. */

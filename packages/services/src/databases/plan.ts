@@ -79,14 +79,6 @@ export function chooseNodes(
   return { primary, standbys: [...new Set(names)].map((node) => serverOn(kind, surveyed, node)) };
 }
 
-/** `nodes` are all those of the database. */
-export const commonProblems = ({ server }: Installed, nodes: readonly string[]): readonly string[] => [
-  ...server.problems,
-  ...server.unresolved
-    .filter((node) => nodes.includes(node))
-    .map((node) => `the name ${node} does not resolve to another machine; add it to /etc/hosts`),
-];
-
 /** @param isOwnData Its data is a former copy of this database, which the agent compares with the primary's. */
 export function checkStandby({ server }: Installed, primary: Installed, isOwnData: boolean): Verdict {
   const { release, contents, freeBytes } = server;

@@ -20,7 +20,6 @@ const on = (node: string, facts: Partial<DatabaseFacts> = {}): Installed => ({
     bytes: 10,
     freeBytes: 100,
     before: { isRunning: true, hasCredentials: false },
-    unresolved: [],
     problems: [],
     asPrimary: { problems: [], risks: [], warnings: [] },
     ...facts,

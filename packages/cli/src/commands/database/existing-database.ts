@@ -118,7 +118,6 @@ export async function planChange(
       servers.map((on) =>
         standbys.includes(on) ? judgeStandby(on, source, current.includes(on.node)) : { on, verdict: none },
       ),
-      nodes,
     );
 
   const others = (all: readonly string[]): readonly string[] => all.filter((node) => node !== primary);

@@ -83,7 +83,7 @@ export async function planNew(
     { on: primary, verdict: primary.server.asPrimary },
     ...standbys.map((on) => judgeStandby(on, primary)),
   ];
-  enforce(context, database, judged, nodes);
+  enforce(context, database, judged);
 
   const alone = edited(withDatabase(configuration, { ...database, nodes: [primary.node] }), (draft) => {
     for (const item of draft.items.filter((one) => one.kind === 'node'))

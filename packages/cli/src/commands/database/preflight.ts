@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { SystoleError } from '@systole/kernel';
 import type { DatabaseAnswer, DatabaseServer, ServerHandover, Verdict } from '@systole/procedures/database-task';
 import { databaseKinds } from '@systole/services/databases/kinds';
-import { checkStandby, commonProblems, type Installed, type Surveyed } from '@systole/services/databases/plan';
+import { checkStandby, type Installed, type Surveyed } from '@systole/services/databases/plan';
 import type { Context } from '../../shell/context.ts';
 import { survey } from '../../shell/survey.ts';
 
@@ -33,16 +33,11 @@ export interface Judged {
 }
 
 /** Prints the warnings. @throws SystoleError `refused` with the problems of all nodes. */
-export function enforce(
-  context: Context,
-  { kind }: DatabaseServer,
-  judged: readonly Judged[],
-  nodes: readonly string[],
-): void {
+export function enforce(context: Context, { kind }: DatabaseServer, judged: readonly Judged[]): void {
   const { isForced } = context.options;
   const problems = judged.flatMap(({ on, verdict }) =>
     [
-      ...commonProblems(on, nodes),
+      ...on.server.problems,
       ...verdict.problems,
       ...(isForced ? [] : verdict.risks.map((text) => `${text}; to accept that, use --force`)),
     ].map((text) => `${on.node}: ${text}`),

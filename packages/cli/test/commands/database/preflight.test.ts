@@ -14,7 +14,6 @@ const on = (node: string, facts: Partial<DatabaseFacts>): Installed => ({
     bytes: 10,
     freeBytes: 100,
     before: { isRunning: true, hasCredentials: false },
-    unresolved: [],
     problems: [],
     asPrimary: { problems: [], risks: [], warnings: [] },
     ...facts,
@@ -27,7 +26,7 @@ function check(facts: Partial<DatabaseFacts>, { isMember = false, isForced = fal
   const remarks: string[] = [];
   const context = { options: { isForced }, remark: (text: string) => void remarks.push(text) } as Context;
   const judged = judgeStandby(on('n2', facts), on('n1', { fingerprint: 'ours' }), isMember);
-  enforce(context, database, [judged], ['n1', 'n2']);
+  enforce(context, database, [judged]);
   return remarks;
 }
 

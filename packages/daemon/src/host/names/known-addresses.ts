@@ -5,6 +5,7 @@
 import { lookup, type LookupOptions } from 'node:dns';
 import { isIP, type LookupFunction } from 'node:net';
 import type { AddressTable } from '@systole/node';
+import type { Membership } from '@systole/status/membership';
 
 let table: ReadonlyMap<string, readonly string[]> = new Map();
 
@@ -21,6 +22,17 @@ export const familyOf = (host: string): 4 | 6 => (isIP(host) === 6 ? 6 : 4);
  */
 export const knownAddress = (host: string, family: 4 | 6): string | undefined =>
   table.get(host)?.find((address) => isIP(address) === family) ?? (isIP(host) === 0 ? undefined : host);
+
+const resolved = <Host extends { readonly address?: string }>(host: Host): Host =>
+  host.address === undefined
+    ? host
+    : { ...host, address: knownAddress(host.address, 4) ?? knownAddress(host.address, 6) ?? host.address };
+
+/** Replaces the host names on the links with their last good addresses, so that an agent need not resolve them. */
+export const withKnownAddresses = (membership: Membership): Membership => ({
+  ...membership,
+  links: membership.links.map((link) => ({ ...resolved(link), peers: link.peers.map(resolved) })),
+});
 
 /** Completes a socket's `lookup` with these addresses. Returns false if none has the requested family. */
 export function answerLookup(

@@ -13,6 +13,7 @@ import type { Answer } from '@systole/crm';
 import type { NodeRequest } from '@systole/node';
 import { type ClusterState, readClusterState, resourceRows } from '@systole/pe';
 import { membershipOf } from '@systole/status/membership';
+import { withKnownAddresses } from '../../host/names/known-addresses.ts';
 import type { Backend } from '../request/backend.ts';
 import { CallerAccess } from '../request/caller-access.ts';
 import type { SomeHandlers } from '../request/dispatch.ts';
@@ -87,7 +88,7 @@ async function answered(
     get wall() {
       return wall();
     },
-    membership: () => membershipOf(backend),
+    membership: () => withKnownAddresses(membershipOf(backend)),
     untilIdle: (timeoutMs, resource) => untilIdle(backend, timeoutMs, signal, resource),
     planningCib,
     plan: (job) => backend.answers.askTool(job),

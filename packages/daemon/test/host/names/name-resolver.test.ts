@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { knownAddress, useAddresses } from '../../../src/host/names/known-addresses.ts';
+import type { Membership } from '@systole/status/membership';
+import { knownAddress, useAddresses, withKnownAddresses } from '../../../src/host/names/known-addresses.ts';
 import { NameResolver } from '../../../src/host/names/name-resolver.ts';
 import { type AddressTable, NameCache } from '../../../../node/src/index.ts';
 
@@ -62,4 +63,12 @@ test('a connection gets the fresh address if there is one, and the error if none
   const resolver = new NameResolver({ saved, changed: () => undefined, resolve });
   const answers = await Promise.all(['moved', 'gone', 'typo'].map((host) => lookUp(resolver, host)));
   expect(answers).toEqual(['192.0.2.2', '192.0.2.3', 'ENOTFOUND']);
+});
+
+test('agents get the last good address of a peer that is configured by name', () => {
+  useAddresses({ four: ['192.0.2.1'], six: ['2001:db8::1'] });
+  const peers = ['four', 'six', '192.0.2.7', 'unknown'].map((address) => ({ node: 'n', address, isUp: true }));
+  const membership = { links: [{ id: 0, mtu: 1500, peers }] } as unknown as Membership;
+  const addresses = withKnownAddresses(membership).links[0]?.peers.map(({ address }) => address);
+  expect(addresses).toEqual(['192.0.2.1', '2001:db8::1', '192.0.2.7', 'unknown']);
 });
