@@ -89,9 +89,7 @@ describe('jobs', { ...skipIf(tooSlow, notHere, unmet), timeout: 900_000 }, () =>
     await cluster.onAll(installUnits);
     await cluster.form();
     await cluster.configure('property fencing-enabled=false\nalert ops /usr/local/bin/notify');
-    expect(await output('systole service add bad --command true --schedule "0 3 * * *"')).toContain(
-      'not a calendar event',
-    );
+    expect(await output('systole service add bad --command true --schedule "0 3 * * *"')).toContain('use "03:00"');
     await must('systole service add report --unit report.timer --no-data');
     await must('systole service add tidy --unit tidy --schedule yearly --with report');
     await must('systole service add long --command "echo $$ waiting; sleep 601" --schedule yearly --run-timeout 3s');

@@ -28,6 +28,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'job.failed': 'The last run of a job has failed or timed out.',
   'job.interrupted': 'A failover, a move or a stop has interrupted the last run of a job.',
   'job.missed': 'A run of a job is more than a minute overdue, or a timer unit was not active at its due time.',
+  'job.unscheduled': 'A job has no next run: its schedule has no future time, or that time cannot be computed.',
   'job.overlong': 'A run of a job is still in progress a minute after the next one was due.',
   'corosync.stopped': 'The cluster uses Corosync, which is not running on this node.',
   'dc.none': 'No DC has been elected yet.',

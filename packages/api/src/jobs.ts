@@ -1,10 +1,10 @@
 /** Scheduled jobs in the status. Times are seconds since the Unix epoch. */
 import type { JobRecord } from '@systole/cib';
 
-export const jobProblemKinds = ['failed', 'interrupted', 'missed', 'overlong'] as const;
+export const jobProblemKinds = ['failed', 'interrupted', 'missed', 'overlong', 'unscheduled'] as const;
 
 export interface JobProblem {
-  readonly kind: 'failed' | 'interrupted' | 'missed' | 'overlong';
+  readonly kind: 'failed' | 'interrupted' | 'missed' | 'overlong' | 'unscheduled';
   readonly text: string;
   /** The interrupted run is being repeated, or will be, without a command. */
   readonly isRepeated?: true;

@@ -30,6 +30,8 @@ const tickMs = 1000;
 /** Each query of a timer starts two processes. */
 const ticksPerTimerQuery = 5;
 const ticksAfterError = 10;
+/** More than a cluster has jobs. */
+const exhaustedMax = 1000;
 const causeLengthMax = 300;
 
 interface RunnerParts extends Site, Pick<Backend, 'node' | 'wall' | 'timeZone' | 'request' | 'record'> {
@@ -44,6 +46,8 @@ export class JobRunner {
   readonly #busy = new Set<string>();
   /** The last error of each job, so that a lasting one is logged once. */
   readonly #errors = new Map<string, { readonly text: string; readonly tick: number }>();
+  /** The queries that have found no due time. Each is repeated every second, for as long as its job exists. */
+  readonly #exhausted = new Set<string>();
   #tick = 0;
 
   constructor(parts: RunnerParts) {
@@ -55,7 +59,7 @@ export class JobRunner {
       situation: (resource) => jobSituation(parts, resource),
       commit: (change) => awaiting(this.#commit(change)),
       newRunId: () => randomBytes(8).toString('hex'),
-      nextTime: (...query) => awaiting(nextCalendarTime(parts, ...query)),
+      nextTime: (...query) => awaiting(this.#nextTime(...query)),
       inspect: (job, run) => awaiting(this.#inspect(job, run)),
       launch: (job, { id }) => awaiting(this.#launch(job, id)),
       readTimer: ({ unit = '' }) => awaiting(readTimer(parts, unit)),
@@ -101,6 +105,15 @@ export class JobRunner {
       this.#errors.set(resource, { text: String(error), tick: this.#tick });
     }
     this.#busy.delete(resource);
+  }
+
+  async #nextTime(schedules: readonly string[], timeZone: string, after: number): Promise<number | undefined> {
+    const key = JSON.stringify([schedules, timeZone, after]);
+    if (this.#exhausted.has(key)) return undefined;
+    const next = await nextCalendarTime(this.#parts, schedules, timeZone, after);
+    if (this.#exhausted.size >= exhaustedMax) this.#exhausted.clear();
+    if (next === undefined) this.#exhausted.add(key);
+    return next;
   }
 
   async #commit(change: Change): Promise<boolean> {

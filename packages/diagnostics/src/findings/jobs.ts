@@ -1,4 +1,4 @@
-/** Reports the jobs whose last run was not successful, or whose next run is overdue. */
+/** Reports the jobs whose last run was not successful, or whose next run is overdue or missing. */
 import type { JobProblem, JobRow, StatusFinding, StatusReport } from '@systole/api';
 import { defined, printable, sh } from '@systole/kernel';
 
@@ -21,6 +21,11 @@ function remedyOf(
       const action = state === 'paused' ? 'end the maintenance' : `see: ${sh`systole service explain ${service}`}`;
       return { code: 'job.missed', advice: `it is made up as soon as possible; ${action}` };
     }
+    case 'unscheduled':
+      return {
+        code: 'job.unscheduled',
+        advice: `change it (${sh`systole service set ${service} --schedule`} CALENDAR), or stop or remove the job; if the schedule is right, look for job.error in the log${node === undefined ? '' : ` of ${node}`}`,
+      };
     case 'overlong':
       return {
         code: 'job.overlong',

@@ -3,6 +3,7 @@ import { isLoopback } from '@systole/cib';
 import { fail, formatDuration, nearest, ok, parseDuration, type Result } from '@systole/kernel';
 import { unitName } from '@systole/ra';
 import { parseHealthCheck } from '@systole/ra/health-check-attribute';
+import { cronProblem } from './cron.ts';
 import {
   type Definition,
   flagOf,
@@ -182,6 +183,8 @@ export const isExclusive = (key: OptionKey): boolean => key === 'schedule' || ke
 
 function scheduleProblems(definition: Definition): readonly string[] {
   const [program, other] = programsOf(definition);
+  const cron = cronProblem(definition.schedule ?? '');
+  if (cron !== undefined) return [cron];
   if (other !== undefined) return ['applies to one unit or one command; join several commands with &&'];
   if (program?.kind !== 'unit' || program.value.endsWith('.service')) return [];
   return [

@@ -28,7 +28,12 @@ function problemOf(job: Job, record: JobRecord, now: number, obstacle: string): 
     return open === undefined
       ? { kind: 'missed', text: `a run is overdue${obstacle}` }
       : { kind: 'overlong', text: `a run on ${open.node} has not finished, and the next one is overdue` };
-  if (last === undefined || last.result === 'succeeded' || last.isDismissed === true) return undefined;
+  if (last === undefined || last.result === 'succeeded' || last.isDismissed === true) {
+    const isPlanned = job.schedule !== undefined && record.schedule === job.schedule;
+    return isPlanned && record.next === undefined && open === undefined
+      ? { kind: 'unscheduled', text: `the schedule "${job.schedule}" has no next run` }
+      : undefined;
+  }
   return {
     kind: last.result === 'interrupted' || last.result === 'missed' ? last.result : 'failed',
     text: `the last run ${describeRun(last)}`,

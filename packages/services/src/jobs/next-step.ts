@@ -28,6 +28,8 @@ export type Step =
   | { readonly type: 'lose'; readonly run: JobRun }
   /** Find the first due time after this one. */
   | { readonly type: 'plan'; readonly after: number }
+  /** The record has no due time, which may be the result of an error. Look again for one after this time. */
+  | { readonly type: 'recheck'; readonly after: number }
   | ({ readonly type: 'start' } & Trigger)
   /** Look for a run that a timer has started. */
   | { readonly type: 'watch' }
@@ -75,5 +77,7 @@ export function nextStep(job: Job | undefined, stored: JobRecord | undefined, fa
   const planning = planningStep(job, record, now);
   if (planning !== undefined) return planning;
   const trigger = isHolder ? triggerOf(job, record, now) : undefined;
-  return trigger !== undefined && facts.mayStart() ? { type: 'start', ...trigger } : undefined;
+  if (trigger !== undefined && facts.mayStart()) return { type: 'start', ...trigger };
+  if (record.next !== undefined) return undefined;
+  return { type: 'recheck', after: Math.max(record.plannedAt ?? now, ...record.runs.map(({ due = 0 }) => due)) };
 }

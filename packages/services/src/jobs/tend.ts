@@ -87,15 +87,32 @@ class Tending {
   }
 
   /** A schedule keeps its time zone, because after a failover to a node in another one, 03:00 would come twice. */
-  *#plan(after: number, schedules = [this.#job.schedule ?? '']): Steps<Plan> {
-    const schedule = schedules.join('; ');
+  #emptyPlan(schedule = this.#job.schedule ?? ''): Required<Omit<Plan, 'next'>> {
     const timeZone = (this.#record.schedule === schedule ? this.#record.timeZone : undefined) ?? this.#seen.timeZone;
-    const next = schedules.length === 0 ? undefined : yield* this.#host.nextTime(schedules, timeZone, after);
-    return { schedule, timeZone, plannedAt: this.#seen.now, ...defined({ next }) };
+    return { schedule, timeZone, plannedAt: this.#seen.now };
   }
 
+  *#plan(after: number, schedules = [this.#job.schedule ?? '']): Steps<Plan> {
+    const plan = this.#emptyPlan(schedules.join('; '));
+    const next = schedules.length === 0 ? undefined : yield* this.#host.nextTime(schedules, plan.timeZone, after);
+    return { ...plan, ...defined({ next }) };
+  }
+
+  /** After an error, the record has no due time. The status reports that, and `recheck` tries again. */
   *plan(after: number): Steps {
-    yield* this.#commit(withPlan(this.#record, yield* this.#plan(after)));
+    let plan: Plan = this.#emptyPlan();
+    try {
+      plan = yield* this.#plan(after);
+    } catch (error) {
+      yield* this.#commit(withPlan(this.#record, plan));
+      throw error;
+    }
+    yield* this.#commit(withPlan(this.#record, plan));
+  }
+
+  *recheck(after: number): Steps {
+    const plan = yield* this.#plan(after);
+    if (plan.next !== undefined) yield* this.#commit(withPlan(this.#record, plan));
   }
 
   *end(ending: Ending, record = this.#record): Steps {
@@ -173,6 +190,8 @@ export function* tend(host: JobHost, resource: string, mayWatch = true): Steps {
       return yield* tending.end({ result: 'interrupted', endedAt: seen.now, cause: `${step.run.node} went down` });
     case 'plan':
       return yield* tending.plan(step.after);
+    case 'recheck':
+      return yield* tending.recheck(step.after);
     case 'start': {
       const { type: _type, ...trigger } = step;
       return yield* tending.start(trigger);

@@ -45,6 +45,7 @@ test.for([
   ['a --unit a.timer --schedule daily', 'has its own schedule'],
   ['a --command x --command y --schedule daily', 'one unit or one command'],
   ['a --command x --ip 10.0.0.1 --schedule daily', 'contradicts --ip'],
+  ['a --command x --schedule @weekly', 'not a cron expression; use "Sun 00:00"'],
   ['a --command x --run-timeout 1h', 'requires --schedule'],
 ] as const)('%s is refused', ([line, text]) => {
   expect(() => service(line)).toThrow(text);
@@ -102,6 +103,13 @@ test('an overdue run is missed, or waits for one that is overlong', () => {
   expect(stateWith(failed, late, { role: 'Stopped', nodes: [] }).findings).toMatchObject([
     { code: 'job.missed', text: expect.stringContaining('not active on any node') },
   ]);
+});
+
+test('a job without a next run is reported, unless it is stopped or has not been planned yet', () => {
+  const record = { schedule: '03:00', plannedAt: 100, runs: [] };
+  expect(stateWith(record, 500).findings).toMatchObject([{ code: 'job.unscheduled' }]);
+  expect(stateWith(record, 500, { flags: ['disabled'] }).findings).toEqual([]);
+  expect(stateWith({ runs: [] }, 500).findings).toEqual([]);
 });
 
 test('a run is requested only if it can begin', () => {

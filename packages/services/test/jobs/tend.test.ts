@@ -65,6 +65,24 @@ test('a due run is claimed and launched, and the next is planned from the presen
   });
 });
 
+test('a record without a due time gets the first one since it was planned, and is otherwise left alone', () => {
+  const { next: _next, ...lost } = due;
+  expect(tended(lost, { now: 5000 }).record).toEqual({ ...due, plannedAt: 5000, next: 1000 });
+  expect(tended(lost, { now: 5000, host: { nextTime: giving(undefined) } }).record).toBe(lost);
+});
+
+test('a schedule that cannot be planned is stored without a due time, so that it is reported', () => {
+  const stored: unknown[] = [];
+  const host: Partial<JobHost> = {
+    nextTime: () => expect.unreachable('cannot parse'),
+    commit: ({ edits }) => giving(stored.push(...edits) > 0)(),
+  };
+  expect(() => tended({ ...due, schedule: 'weekly' }, { host })).toThrow('cannot parse');
+  expect(stored).toEqual([
+    expect.objectContaining({ after: { schedule: 'daily', timeZone: 'UTC', plannedAt: 1000, runs: [] } }),
+  ]);
+});
+
 const otherClaim = { ...emptyCib.status, jobs: { [resource]: { runs: [{ ...claim, id: 'other' }] } } };
 
 test.for<[string, Case]>([
