@@ -33,7 +33,7 @@ const newState = Array.from({ length: 5 }, () => 'round2');
 
 async function prepared() {
   const cluster = new OperatedCluster();
-  expect(await cluster.shell('apply -', definitions)).toBeUndefined();
+  expect(await cluster.shell('apply --prune -', definitions)).toBeUndefined();
   await writeState(cluster, 1);
   const saved = async (line: string): Promise<string> => (await cluster.shell(line)) ?? cluster.output.out;
   const files = { text: await saved('configure save -'), xml: await saved('cib export') };
@@ -46,8 +46,8 @@ async function prepared() {
 type Prepared = Awaited<ReturnType<typeof prepared>>;
 
 test.for<readonly [string, (given: Prepared) => Promise<unknown>]>([
-  ['apply of a file without state', ({ cluster }) => cluster.shell('apply -', definitions)],
-  ['apply of a saved file', ({ cluster, files }) => cluster.shell('apply -', files.text)],
+  ['apply of a file without state', ({ cluster }) => cluster.shell('apply --prune -', definitions)],
+  ['apply of a saved file', ({ cluster, files }) => cluster.shell('apply --prune -', files.text)],
   ['load replace of a file without state', ({ cluster }) => cluster.shell('configure load replace -', definitions)],
   ['load replace of a saved file', ({ cluster, files }) => cluster.shell('configure load replace -', files.text)],
   ['load push of a saved file', ({ cluster, files }) => cluster.shell('configure load push -', files.text)],
@@ -67,7 +67,7 @@ test('a saved file is no drift, and each value that is ignored is named', async 
   await cluster.shell('configure delete extra');
   expect(await cluster.shell('diff -', files.text)).toBeUndefined();
   expect(cluster.output.error.match(/ignored .*round1/g)).toHaveLength(5);
-  expect(await cluster.shell('apply -', files.text.replace('site=east', 'site=west'))).toBeUndefined();
+  expect(await cluster.shell('apply --prune -', files.text.replace('site=east', 'site=west'))).toBeUndefined();
   expect(cluster.configuration).toContain('site=west');
 });
 
@@ -131,9 +131,9 @@ test('load update sets the values that an operator wrote, but not those of a sav
 test('apply keeps a custom property that the file omits, and sets one that it has', async () => {
   const { cluster } = await prepared();
   await cluster.tool('crm_attribute -n release -v 42');
-  await cluster.shell('apply -', definitions);
+  await cluster.shell('apply --prune -', definitions);
   expect(cluster.configuration).toContain('release=42');
-  await cluster.shell('apply -', definitions.replace('site=east', 'release=43'));
+  await cluster.shell('apply --prune -', definitions.replace('site=east', 'release=43'));
   expect(cluster.configuration).toContain('release=43');
 });
 
@@ -144,15 +144,15 @@ clone ${clone} ${primitive} meta promotable=true target-role=Stopped
 `;
 
 test.for([
-  ['apply -', replicated('disk', 'mirrors')],
-  ['apply -', replicated('mirror', 'mirrors')],
+  ['apply --prune -', replicated('disk', 'mirrors')],
+  ['apply --prune -', replicated('mirror', 'mirrors')],
   ['configure load replace -', replicated('disk', 'mirrors')],
   ['configure rename disks mirrors', ''],
 ] as const)(
   "renaming a clone with %s keeps DRBD's constraint, with the id that its handler removes",
   async ([line, file]) => {
     const cluster = new OperatedCluster();
-    await cluster.shell('apply -', replicated('disk', 'disks'));
+    await cluster.shell('apply --prune -', replicated('disk', 'disks'));
     await cluster.tool(ban('drbd-fence-by-handler-r0-disks').map((word) => word.replace('"db"', '"disks"')));
     expect(await cluster.shell(line, file)).toBeUndefined();
     expect(cluster.configuration.match(/drbd-fence.*/g)).toEqual(['drbd-fence-by-handler-r0-mirrors mirrors -inf: n3']);

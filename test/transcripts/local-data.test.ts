@@ -108,8 +108,8 @@ test('a file that renames the service must keep its node', async () => {
   const cluster = new OperatedCluster();
   const file = (id: string, meta = '') => `property fencing-enabled=false\nprimitive ${id} systemd:notes ${meta}`;
   expect(await cluster.shell('apply -', file('memo', 'meta data-node=n2 target-role=Stopped'))).toBeUndefined();
-  expect(await cluster.shell('apply -', file('wiki'))).toContain('wiki has its data on n2');
-  expect(await cluster.shell('apply -', file('wiki', 'meta data-node=n2'))).toBeUndefined();
+  expect(await cluster.shell('apply --prune -', file('wiki'))).toContain('wiki has its data on n2');
+  expect(await cluster.shell('apply --prune -', file('wiki', 'meta data-node=n2'))).toBeUndefined();
 });
 
 test('a service that is created again must use the node that last had its data', async () => {

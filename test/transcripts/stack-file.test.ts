@@ -66,3 +66,14 @@ test('an export that must inspect PostgreSQL asks for the upgrade to be finished
   cluster.release = '0.1.0';
   expect(await cluster.shell('export')).toContain('the daemons still run 0.1.0; finish the upgrade first');
 });
+
+test('no file removes a service without --prune, whatever is forced', async () => {
+  const cluster = await clusterWith(service('wiki', 'data-storage=none'));
+  const statements = 'primitive spare ocf:heartbeat:Dummy';
+  for (const file of ['services: {}', statements])
+    for (const line of ['apply -', '--force apply -', 'configure apply -'])
+      expect(await cluster.shell(line, file)).toMatch(/the file omits wiki; nothing was changed.*--prune/);
+  expect(cluster.configuration).toContain('wiki');
+  await printed(cluster, 'apply --prune -', statements);
+  expect(cluster.configuration).not.toContain('wiki');
+});

@@ -1,7 +1,7 @@
 /** `systole apply` and `systole diff`: make the cluster match a file, or show how it differs. Stack files are passed on to `stack/`. */
-import type { Cib } from '@systole/cib';
+import { allPrimitives, type Cib, configuredNames } from '@systole/cib';
 import { describePlan, renderPlan } from '@systole/diagnostics/decision/plan';
-import { SystoleError } from '@systole/kernel';
+import { sh, SystoleError } from '@systole/kernel';
 import { ignoredText } from '@systole/language/draft/agent-state';
 import { keptText } from '@systole/language/draft/protections';
 import { declaredState } from '@systole/language/edits/declared-state';
@@ -17,6 +17,7 @@ import { readCommandOptions } from '../shell/command-options.ts';
 import type { Context } from '../shell/context.ts';
 import { exitStatus, UsageError } from '../shell/failure.ts';
 import { warnOfRiskyChange } from '../shell/resilience.ts';
+import { needPrune } from './prune.ts';
 
 interface Comparison {
   readonly before: Cib;
@@ -49,6 +50,14 @@ async function compare(context: Context, file: string, text: string): Promise<Co
     protections: loaded.kept,
     hasResources: loaded.file.some(isResource),
   };
+}
+
+/** Also names a part of a service that otherwise stays. */
+function omittedServices({ configuration: before }: Cib, { configuration: after }: Cib): readonly string[] {
+  const [old = new Set<string>(), kept = old] = [before, after].map(
+    ({ resources }) => new Set(allPrimitives(resources).map(({ id }) => id)),
+  );
+  return configuredNames(before).all([...old.difference(kept)]);
 }
 
 const factsOf = ({ before, after, preserved }: Comparison) => ({
@@ -86,7 +95,6 @@ export async function apply(context: Context, args: readonly string[]): Promise<
     throw new UsageError('apply takes one file', '  usage: systole apply FILE [--prune]');
   const text = host(context).readFile(file);
   if (isStack(file, text)) return await (await stack()).applyStack(context, { file, text }, values.prune === true);
-  if (values.prune === true) throw new UsageError('--prune applies only to a stack file');
   const comparison = await compare(context, file, text);
   const { before, after, protections, hasResources } = comparison;
   const { isDryRun, isForced } = context.options;
@@ -94,12 +102,18 @@ export async function apply(context: Context, args: readonly string[]): Promise<
   if (!hasResources && !isForced && before.configuration.resources.some(({ kind }) => kind !== 'template'))
     throw new SystoleError(
       'refused',
-      `${file} defines no resources; to delete all resources of the cluster, use --force`,
+      `${file} defines no resources; to delete all resources of the cluster, use --force and --prune`,
     );
   if (isDryRun) return await preview(context, comparison);
   const facts = factsOf(comparison);
+  const isAsked = facts.changed && context.terminal.isInteractive && !isForced;
+  needPrune(
+    omittedServices(before, after),
+    values.prune === true || isAsked,
+    `To add the file's statements and remove nothing, run: ${sh`systole configure load update ${file}`}`,
+  );
   await printNewFindings(context, before.configuration, after.configuration);
-  if (facts.changed && context.terminal.isInteractive && !isForced) {
+  if (isAsked) {
     context.terminal.error(textOf(comparison));
     await warnOfRiskyChange(context, before, after);
     if (!(await context.confirm('Apply these changes?'))) return;

@@ -59,5 +59,5 @@ export const availabilityOptions = [
 ] as const;
 
 export const applyOptions = [
-  ['--prune', 'remove the services that a stack file omits, without asking; their data is kept'],
+  ['--prune', 'remove the services that the file omits, without asking; their data is kept'],
 ] as const;

@@ -1,4 +1,5 @@
 /** The `configure` level: configuration statements, and commands that act on pending edits. */
+import { applyOptions } from '../options/root.ts';
 import { any, type Command, type Level, many, one, optional, type Safety } from '../interpreter/command-tree.ts';
 import { examples } from './examples.ts';
 import { configureOptions, getPropertyOptions, saveOptions, showOptions } from '../options/configure.ts';
@@ -286,10 +287,13 @@ export const configure: Level = {
     },
     {
       word: 'apply',
-      summary: 'make the configuration match a file (idempotent)',
+      summary: 'make the configuration match a file, like "systole apply"',
       safety: { simulatedAs: 'import' },
+      usage: ['FILE [--prune]'],
+      options: applyOptions,
       arguments: [one('FILE', 'file')],
-      run: async (context, args) => (await configureCommands()).statement(context, ['load', 'push', ...args]),
+      isRaw: true,
+      run: async (context, args) => (await configureCommands()).applyFile(context, args),
     },
   ],
 };

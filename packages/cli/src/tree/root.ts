@@ -126,7 +126,7 @@ export const root: Level = {
       details:
         'A stack file is YAML, with the options of "service add" for each service. All services are checked first, and then ' +
         'added or changed in the order of their needs, each with its own rollback. Hand-written resources are left alone.\n\n' +
-        'A file in the configuration language is one atomic change, which deletes whatever the file omits. Maintenance mode, standby, ' +
+        'A file in the configuration language is one atomic change, which deletes whatever the file omits; a resource needs --prune. Maintenance mode, standby, ' +
         'stopped resources and moves are left alone unless the file sets them, and what agents write even then.\n\n' +
         'FILE may be - for standard input. A second run changes nothing. On a terminal, the plan is shown and must be confirmed.',
       options: applyOptions,

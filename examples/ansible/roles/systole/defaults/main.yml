@@ -27,7 +27,7 @@ systole_init_options: []
 
 # The services: the text of a stack file. If empty, they are left alone.
 systole_stack: ''
-# Whether to stop and remove the services that the stack file omits. Otherwise the play fails if there are any.
+# Whether to stop and remove the services that the stack file or, without one, the configuration omits. Otherwise the play fails if there are any.
 systole_prune: false
 
 # Fence devices, properties and hand-written resources, in the configuration language. If empty, they are left alone.

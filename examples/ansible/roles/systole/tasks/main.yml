@@ -61,7 +61,7 @@
         systole_subject: configuration
         systole_input: '{{ systole_configuration }}'
         # "apply" would delete the stack's services.
-        systole_arguments: "{{ ['configure', 'load', 'update'] if systole_stack | length > 0 else ['apply'] }}"
+        systole_arguments: "{{ ['configure', 'load', 'update'] if systole_stack | length > 0 else ['apply'] + (['--prune'] if systole_prune | bool else []) }}"
 
     # Only now, because the configuration provides the new nodes' fence devices.
     - name: Take the new nodes out of standby

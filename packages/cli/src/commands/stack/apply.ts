@@ -1,13 +1,13 @@
 /** `systole apply` and `diff` for a stack file: checks every service, and then changes them in the order of their dependencies. */
 import type { Configuration } from '@systole/cib';
-import { defined, indented, sh, SystoleError } from '@systole/kernel';
-import { refused } from '@systole/procedures/run';
+import { indented, sh, SystoleError } from '@systole/kernel';
 import { sharedPaths } from '@systole/services/versions/file-tree';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, expectedFailure } from '../../shell/failure.ts';
 import { onInterrupt } from '../../shell/interrupt.ts';
 import { refusal } from '../../shell/working-copy.ts';
+import { needPrune } from '../prune.ts';
 import { readStack } from './file.ts';
 import { type Plan, planStack, type Step } from './plan.ts';
 import { runningServices } from './running.ts';
@@ -128,19 +128,14 @@ export async function diffStack(context: Context, stack: StackFile): Promise<num
   return found.rows.some(isChange) ? exitStatus.differs : exitStatus.done;
 }
 
-/** `--force` accepts the risks of other steps, so it does not imply a removal. */
 async function isConfirmed(context: Context, found: Preview, mayRemove: boolean): Promise<boolean> {
   if (context.terminal.isInteractive && !context.options.isForced) {
     context.terminal.error(`${describePreview(found)}\n`);
     return await context.confirm('Apply these changes?');
   }
   const removed = found.rows.filter(({ action }) => action === 'removed').map(({ name }) => name);
-  if (removed.length === 0 || mayRemove) return true;
-  throw refused(
-    `the file omits ${removed.join(', ')}; nothing was changed. To stop and remove what it omits, use --prune, which keeps the data. ` +
-      'To keep a service, copy its entry from "systole export"',
-    defined({ removed }),
-  );
+  needPrune(removed, mayRemove, 'To keep a service, copy its entry from "systole export"');
+  return true;
 }
 
 async function applyRows(
