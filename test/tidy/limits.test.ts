@@ -3,7 +3,7 @@ import { parameterBytesMax } from '@systole/admission/lint/identifiers';
 import { bundleReplicasMax, cloneInstancesMax } from '@systole/admission/lint/instances';
 import { probesMax } from '@systole/admission/lint/probes';
 import { ticketAttributesMax, ticketsMax, ticketValueMax } from '@systole/admission/tickets';
-import { revocationsMax } from '@systole/api';
+import { requestDepthMax, type RequestLimit, requestLimits, revocationsMax } from '@systole/api';
 import { connectedNodesMax, INFINITY } from '@systole/cib';
 import { outputLimitBytes } from '@systole/lrm';
 import { fileBytesMax, filesMax } from '@systole/machine/survey/file-facts';
@@ -15,12 +15,15 @@ import { expect, test } from 'vitest';
 import { waitingMax } from '../../packages/alerts/src/recipient-queue.ts';
 import { earlierConfigurationsMax } from '../../packages/cib/src/changes/replica.ts';
 import { text } from '../../packages/cib/src/schema/values.ts';
+import { servicesMax } from '../../packages/cli/src/commands/stack/file.ts';
+import { yamlLimits } from '../../packages/cli/src/commands/stack/yaml-source.ts';
 import { streamsMax, streamsOfOneMax } from '../../packages/console/src/limits.ts';
 import { requestsMax } from '../../packages/crm/src/member/client-requests.ts';
 import { configurationSchema, siteVotersMax } from '../../packages/daemon/src/configuration/configuration-schema.ts';
 import { inputBounds } from '../../packages/daemon/src/host/policy/policy-inputs.ts';
 import { frameBytesMax } from '../../packages/daemon/src/host/remote/remote-tls.ts';
 import { journalFileBytes } from '../../packages/daemon/src/host/storage/journal.ts';
+import { trialMsMax, untriedMax } from '../../packages/daemon/src/http/request/body.ts';
 import { connectionsMax, connectionsPerAddressMax } from '../../packages/node/src/addresses/connection-list.ts';
 import { sharedPerSecondMax, ticklesPerSecondMax } from '../../packages/node/src/addresses/connection-sharing.ts';
 import { unacknowledgedMax } from '../../packages/remote/src/remote-node.ts';
@@ -39,6 +42,8 @@ type Votes = Readonly<Record<string, { readonly maximum: number }>>;
 const anyName = String.raw`^[\s\S]*$`;
 
 const inUnit = (bytes: number): string => (bytes >= 1024 * 1024 ? `${bytes / 1024 / 1024} MiB` : `${bytes / 1024} KiB`);
+
+const sized = ({ bytes, values }: RequestLimit): string => `${inUnit(bytes)}, ${values} values`;
 
 const limits: Readonly<Record<string, unknown>> = {
   Nodes: bound('properties.nodes.maxItems'),
@@ -71,6 +76,14 @@ const limits: Readonly<Record<string, unknown>> = {
   'Recorded console sign-outs': revocationsMax,
   'Open console pages per node': streamsMax,
   'Open console pages per session and node': streamsOfOneMax,
+  'Request with a configuration': sized(requestLimits.configuration),
+  'Request with a service': sized(requestLimits.definition),
+  'Request of the web console': sized(untriedMax),
+  'Any other request': sized(requestLimits.command),
+  'Nested levels of a request': requestDepthMax,
+  'CPU time of a large request': `${trialMsMax / 1000} s`,
+  'Stack file': `${inUnit(yamlLimits.bytes)}, ${servicesMax} services`,
+  'Stack file with its aliases written out': sized({ ...yamlLimits, bytes: yamlLimits.expandedCharacters }),
   'Shared connections per `vip` resource': connectionsPerAddressMax,
   'Shared connections of all `vip` resources': connectionsMax,
   'New connections that a node shares per second': sharedPerSecondMax,

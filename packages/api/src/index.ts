@@ -12,6 +12,7 @@ export type * from './load-balancers.ts';
 export * from './replication-login.ts';
 export * from './requests.ts';
 export * from './errors.ts';
+export { requestDepthMax, type RequestLimit, requestLimits } from './request-limits.ts';
 export type { Permission, Route } from './route.ts';
 export type { JsonRouteId, ParametersOf, RequestOf, ResponseOf, RouteId, Versioned } from './routes.ts';
 export * from './shared-settings.ts';

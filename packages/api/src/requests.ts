@@ -296,6 +296,9 @@ export const requestSchemas = {
 
 export type RequestKind = keyof typeof requestSchemas;
 
+/** Errors in one response. A wrong file can have millions. */
+const errorsMax = 50;
+
 const ajv = new Ajv({ allErrors: true });
 const validators = new Map<RequestKind, ValidateFunction>();
 
@@ -306,7 +309,19 @@ export function checkRequest<T>(kind: RequestKind, body: unknown): Result<T, str
     validate = ajv.compile(requestSchemas[kind]);
     validators.set(kind, validate);
   }
-  return validate(body) ? ok(body as T) : fail(ajv.errorsText(validate.errors, { dataVar: 'request' }));
+  if (validate(body)) return ok(body as T);
+  return fail(ajv.errorsText(validate.errors?.slice(0, errorsMax), { dataVar: 'request' }));
+}
+
+/** Parses and validates the bytes of a request body. */
+export function parseRequest<T>(kind: RequestKind, bytes: Uint8Array): Result<T, string> {
+  let body: unknown;
+  try {
+    body = JSON.parse(new TextDecoder().decode(bytes));
+  } catch (error) {
+    return fail(`the request is not valid JSON: ${(error as Error).message}`);
+  }
+  return checkRequest<T>(kind, body);
 }
 
 /**

@@ -1,5 +1,6 @@
 /** The declaration of a route. The routes themselves are in `routes.ts`. */
 import type { Static } from 'typebox';
+import type { requestLimits } from './request-limits.ts';
 import type { RequestKind, requestSchemas } from './requests.ts';
 
 /** What a caller needs while ACLs are enabled. Only `root` also applies while they are disabled. */
@@ -33,6 +34,8 @@ export interface Route {
   readonly action?: string;
   readonly parameters?: { readonly descriptions: Readonly<Record<string, string>> };
   readonly request?: { readonly schema: RequestKind };
+  /** The size limit of the request body. Defaults to `command`. */
+  readonly limit?: keyof typeof requestLimits;
   readonly response?: Typed<unknown>;
   /** The media type of the response, and of a POST request, if it is not JSON. */
   readonly mediaType?: string;

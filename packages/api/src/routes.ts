@@ -131,6 +131,7 @@ export const routes = {
     permission: 'read',
     action: 'read the resilience analysis',
     request: body<ResiliencePreviewRequest>('resiliencePreview'),
+    limit: 'configuration',
     response: json<ResiliencePreview>(),
   },
   waitUntilIdle: {
@@ -179,6 +180,7 @@ export const routes = {
         'For a `service` command, the JSON object `{"type": "service", "verb": VERB, "service": NAME}`. It allows changes to the replicated volume of that service, and grants no permission.',
     }),
     request: body<ChangeRequest>('change'),
+    limit: 'configuration',
     timeoutMs: changeTimeoutMs,
     response: json<Versioned>(),
   },
@@ -189,6 +191,7 @@ export const routes = {
     permission: 'targets',
     parameters: overridable,
     request: body<ReplaceRequest>('replace'),
+    limit: 'configuration',
     timeoutMs: changeTimeoutMs,
     response: json<Versioned>(),
   },
@@ -224,6 +227,7 @@ export const routes = {
     summary: 'Set or delete transient node attributes',
     permission: 'targets',
     request: body<AttributesRequest>('attributes'),
+    limit: 'configuration',
     response: json<Versioned>(),
   },
   cleanUp: {
@@ -499,6 +503,7 @@ export const routes = {
     summary: "Start a procedure, which the daemons execute with the caller's permissions",
     permission: 'targets',
     request: body<ProcedureRequest>('procedure'),
+    limit: 'configuration',
     response: json<Empty>(),
   },
   controlProcedure: {
@@ -525,6 +530,7 @@ export const routes = {
     permission: 'write',
     action: 'add or change a service, which requires "write cib"',
     request: body<ServiceMatchRequest>('serviceMatch'),
+    limit: 'definition',
     response: json<ServiceMatch>(),
     // The nodes are checked, and another procedure may have to finish first.
     timeoutMs: 600_000,
@@ -536,6 +542,7 @@ export const routes = {
     action: 'add, change, deploy or export a service, which requires "write cib"',
     permission: 'write',
     request: body<ServiceSurveyRequest>('serviceSurvey'),
+    limit: 'definition',
     response: json<Gathered>(),
     timeoutMs: gatherTimeoutMs,
   },
@@ -554,6 +561,7 @@ export const routes = {
     summary: "Check a service's configuration, or reload it, on some members",
     permission: 'write',
     request: body<ServiceReloadRequest>('serviceReload'),
+    limit: 'definition',
     response: json<Gathered>(),
     timeoutMs: gatherTimeoutMs,
   },
@@ -564,6 +572,7 @@ export const routes = {
     permission: 'write',
     action: 'publish files or deploy a release',
     request: body<NewVersionRequest>('newVersion'),
+    limit: 'definition',
     response: json<NewVersion>(),
     timeoutMs: 120_000,
   },
@@ -584,6 +593,7 @@ export const routes = {
     permission: 'root',
     action: 'take over a cluster',
     request: body<TakeoverRequest>('takeover'),
+    limit: 'configuration',
     response: json<Gathered>(),
     timeoutMs: gatherTimeoutMs,
   },
@@ -593,6 +603,7 @@ export const routes = {
     summary:
       "Run one of Pacemaker's tools. The request is a list of netstrings; the response has lines `o OUTPUT`, `e ERROR` and `x CODE`",
     permission: 'targets',
+    limit: 'configuration',
     mediaType: 'text/plain',
   },
   getMetrics: {

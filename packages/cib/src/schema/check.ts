@@ -17,6 +17,9 @@ export type { Problem };
 /** Maximum number of problems reported at a time. The rest appear once these are fixed. */
 const problemsMax = 20;
 
+/** The problems from which those are chosen. Each is compared with all the others. */
+const comparedMax = 500;
+
 /** Validates `value` as a CIB. Returns it, or the problems found. */
 export const checkCib = (value: unknown): Result<Cib, readonly Problem[]> => {
   const validate = validatorOf();
@@ -48,7 +51,7 @@ export function newFormProblems(before: Cib, after: Cib): readonly Problem[] {
   const changed = part(before, after);
   const isValid: (value: unknown) => boolean = validatorOf();
   if (isValid(changed)) return [];
-  const problems = added(formProblems(part(after, before)), formProblems(changed));
+  const problems = added(formProblems(part(after, before)), formProblems(changed)).slice(0, comparedMax);
   // A union reports a mismatch for each alternative. The deepest path is in the one that was meant.
   return problems.filter(
     ({ path }) => !problems.some((other) => other.path.length > path.length && isNear(other.path, path)),

@@ -1,14 +1,13 @@
 /**
- * The daemon's HTTP API: size limits, error handling and caller identification. The handlers are in `routes/`. They make
+ * The daemon's HTTP API: error handling and caller identification. The handlers are in `routes/`. They make
  * no decisions: they pass the request to the node and return the result. All access to the CIB goes
  * through `request/caller-access.ts`, which enforces permissions.
  */
-import { bodyLimit } from 'hono/body-limit';
 import { printable } from '@systole/kernel';
 import type { Backend } from './request/backend.ts';
 import { CallerAccess } from './request/caller-access.ts';
 import { addRoutes, type Handlers } from './request/dispatch.ts';
-import { type App, type Environment, invalid, newApp, refuse } from './request/respond.ts';
+import { type App, type Environment, newApp } from './request/respond.ts';
 import { agentHandlers } from './routes/agents.ts';
 import { cibHandlers } from './routes/cib.ts';
 import { clusterHandlers } from './routes/cluster.ts';
@@ -24,17 +23,8 @@ import { serviceVersionHandlers } from './routes/service-versions.ts';
 import { procedureHandlers } from './routes/procedures.ts';
 import { serviceHandlers } from './routes/services.ts';
 
-/** Maximum request size. A configuration with several thousand resources has a few megabytes. */
-const bodyBytesMax = 32 * 1024 * 1024;
-
 export function createApp(backend: Backend): App {
   const app = newApp();
-  app.use(
-    bodyLimit({
-      maxSize: bodyBytesMax,
-      onError: (context) => refuse(context, invalid(`the request exceeds the limit of ${bodyBytesMax} bytes`)),
-    }),
-  );
   app.use(async (context, next) => {
     const claimed = printable(context.req.header('x-systole-user') ?? '').slice(0, 64);
     const { incoming } = (context.env as Partial<Environment['Bindings']> | undefined) ?? {};

@@ -13,6 +13,7 @@ import { EventLog } from '../../src/host/storage/event-log.ts';
 import { createNode, type ClusterNode, type NodeEffect, type NodeInput } from '../../../node/src/index.ts';
 import { SharedStatus } from '../../../status/src/shared-status.ts';
 import { agentCatalog } from '../../src/host/answers/agent-catalog.ts';
+import { runTrial } from '../../src/host/answers/request-trial.ts';
 import { MemberHistory } from '../../src/host/answers/member-history.ts';
 import { answerQuestion } from '@systole/diagnostics/questions/answer-question';
 import { answerTimelineQuestion, type TimelineAnswerTo } from '@systole/diagnostics/questions/answer-timeline-question';
@@ -108,6 +109,7 @@ export class OneNode {
       predict: (query, cib, present) => Promise.resolve({ ok: true, value: predict(query, cib, present) }),
       answers: {
         askTool: planHere,
+        tryRequest: async (trial, cib) => ok(await runTrial(trial, cib)),
         ask: (question, cib, present) => Promise.resolve(answerQuestion(question, cib, present, agents)),
         askHistory: async (question, history, now) => {
           const value = answerTimelineQuestion(question, await new MemberHistory(history).upTo(now));

@@ -7,7 +7,7 @@ import { type Definition, optionKeys, serviceOptions } from '@systole/services/d
 import { awaitedServices, ipsOf, isSameIp } from '@systole/services/definition/programs';
 import { nameProblem, parseDefinition, parseOptions, type Problem } from '@systole/services/definition/validation';
 import { addressKeys, type DatabaseKind, databaseKinds, setupKeys, type SetupValues } from './databases.ts';
-import { type Path, YamlSource } from './yaml-source.ts';
+import { type Path, problemsMax, YamlSource } from './yaml-source.ts';
 
 export interface Entry {
   readonly name: string;
@@ -21,6 +21,9 @@ export interface Stack {
   /** For errors that only a comparison with the cluster shows. */
   readonly source: YamlSource;
 }
+
+/** Each service is compared with all the others. */
+export const servicesMax = 1000;
 
 type Fields = Readonly<Record<string, unknown>>;
 type Reject = (path: Path, message: string) => void;
@@ -117,10 +120,10 @@ function readEntry(name: string, value: unknown, directory: string | undefined, 
 }
 
 /** The chain of needs from the service back to itself, if there is one. */
-function cycleOf(name: string, entries: readonly Entry[]): readonly string[] | undefined {
+function cycleOf(name: string, needs: ReadonlyMap<string, readonly string[]>): readonly string[] | undefined {
   const chains = new Map<string, readonly string[]>([[name, [name]]]);
   for (const [reached, chain] of chains)
-    for (const next of awaitedServices(entries.find((one) => one.name === reached)?.definition ?? {})) {
+    for (const next of needs.get(reached) ?? []) {
       if (next === name) return [...chain, name];
       if (!chains.has(next)) chains.set(next, [...chain, next]);
     }
@@ -128,9 +131,10 @@ function cycleOf(name: string, entries: readonly Entry[]): readonly string[] | u
 }
 
 function checkTogether(entries: readonly Entry[], reject: Reject): void {
+  const needs = new Map(entries.map(({ name, definition }) => [name, awaitedServices(definition)]));
   for (const [index, { name, definition }] of entries.entries()) {
     const earlier = entries.slice(0, index);
-    const cycle = cycleOf(name, entries);
+    const cycle = cycleOf(name, needs);
     if (cycle !== undefined && !earlier.some((one) => cycle.includes(one.name)))
       reject([name, 'needs'], `${name}: the needs form a cycle: ${cycle.join(' → ')}`);
     for (const other of earlier) {
@@ -149,13 +153,17 @@ export const byLine = (problems: readonly LanguageProblem[]): LanguageProblems =
 export function readStack(text: string, file: string): Stack {
   const source = new YamlSource(text, file === '-' ? 'standard input' : file);
   const problems: LanguageProblem[] = [];
-  const reject: Reject = (path, message) => void problems.push(source.problem(path, message));
+  const reject: Reject = (path, message) => {
+    if (problems.length < problemsMax) problems.push(source.problem(path, message));
+  };
   const { services, ...others } = isFields(source.value) ? source.value : {};
   for (const key of Object.keys(others))
     reject([key], `unknown key "${key}"${didYouMean(key, ['services']) || '; a stack file has only "services"'}`);
   // An empty file is more likely a failed template than a request to remove everything.
   if (!isFields(services) && problems.length === 0)
     reject(['services'], 'expected "services:", followed by each name and its options; for none, write "services: {}"');
+  if (isFields(services) && Object.keys(services).length > servicesMax)
+    throw byLine([source.problem(['services'], `the file exceeds the limit of ${servicesMax} services`)]);
   const directory = file === '-' ? undefined : dirname(resolve(file));
   const entries = Object.entries(isFields(services) ? services : {}).map(([name, value]) =>
     readEntry(name, value, directory, (path, message) => reject(['services', name, ...path], `${name}: ${message}`)),

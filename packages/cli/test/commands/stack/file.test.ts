@@ -3,8 +3,9 @@ import { decodeText } from '@systole/language/text/decode';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { readStack } from '../../../src/commands/stack/file.ts';
+import { readStack, servicesMax } from '../../../src/commands/stack/file.ts';
 import { stackSchema } from '../../../src/commands/stack/schema.ts';
+import { yamlLimits } from '../../../src/commands/stack/yaml-source.ts';
 import { expectedFailure } from '../../../src/shell/failure.ts';
 
 const example = `services:
@@ -93,4 +94,37 @@ test('the schema accepts a valid file, and no unknown or misplaced option', () =
   expect(isValid(parse(example))).toBe(true);
   for (const entry of [{ unit: 'a' }, { postgresql: {} }, { postgresql: {}, ip: '10.0.0.1', units: 'a' }])
     expect(isValid({ services: { entry } })).toBe(false);
+});
+
+const lines = (count: number, line: (index: number) => string): string =>
+  Array.from({ length: count }, (_, index) => `${line(index)}\n`).join('');
+
+test('hundreds of jobs may share a template that extends another one', () => {
+  const text = `services:
+  first: &nightly { schedule: "03:00", commands: echo first }
+  second: &report { <<: *nightly, run-timeout: 1h, commands: &commands [echo second] }
+  third: { <<: [*report, *nightly], commands: *commands }
+${lines(300, (index) => `  job${index}: { <<: *report, commands: echo ${index} }`)}`;
+  const [, second, third, ...jobs] = readStack(text, 'stack.yaml').entries.map(({ definition }) => definition);
+  expect(third).toEqual(second);
+  expect(jobs).toEqual(Array.from({ length: 300 }, (_, index) => ({ ...second, commands: [`echo ${index}`] })));
+});
+
+test.for([
+  ['bytes', (): string => `#${'x'.repeat(yamlLimits.bytes)}`, 'exceeds the limit of 1'],
+  ['written values', (): string => `[${'a,'.repeat(yamlLimits.values)}`, 'exceeds the limit of 100000 values'],
+  [
+    'repeated values',
+    (): string => `a0: &a0 x\n${lines(60, (n) => `a${n + 1}: &a${n + 1} [*a${n}, *a${n}]`)}`,
+    'aliases repeat',
+  ],
+  [
+    'repeated text',
+    (): string => `a: &a ${'x'.repeat(100_000)}\nb: [${'*a,'.repeat(200)}]`,
+    'the text that aliases repeat',
+  ],
+  ['services', (): string => `services:\n${lines(servicesMax + 1, (n) => `  s${n}: {}`)}`, 'limit of 1000 services'],
+  ['levels', (): string => 'services: &all { web: *all }', 'inside its own anchor'],
+] as const)('a file with too many %s is refused', ([, text, message]) => {
+  expect(errorOf(text())).toContain(message);
 });

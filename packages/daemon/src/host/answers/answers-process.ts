@@ -1,6 +1,6 @@
 /**
  * The process that answers expensive queries: those that need the policy engine or the history of all
- * nodes. It is a process instead of a thread, so that running out of memory kills only it. It has no socket, and caches
+ * nodes, and the trials of large requests. It is a process instead of a thread, so that running out of memory kills only it. It has no socket, and caches
  * the last CIB and history that it received.
  */
 import process from 'node:process';
@@ -13,6 +13,7 @@ import { setProcessName } from '@systole/linux/system/process-name';
 import { agentCatalog } from './agent-catalog.ts';
 import type { AnswerMessage, QuestionMessage } from './messages.ts';
 import { MemberHistory } from './member-history.ts';
+import { runTrial } from './request-trial.ts';
 
 setProcessName('systole-queries');
 
@@ -35,10 +36,10 @@ async function answer(message: QuestionMessage): Promise<QuestionOutcome> {
     if (knownHistory === undefined) throw new Error('no history has been received');
     return { ok: true, value: answerTimelineQuestion(timeline, await knownHistory.upTo(now)) };
   }
-  const { question, present, cib } = message;
-  knownCib = cib ?? knownCib;
+  knownCib = message.cib ?? knownCib;
   if (knownCib === undefined) throw new Error('no CIB has been received');
-  return answerQuestion(question, knownCib, present, agents);
+  if ('trial' in message) return { ok: true, value: await runTrial(message.trial, knownCib) };
+  return answerQuestion(message.question, knownCib, message.present, agents);
 }
 
 process.on('message', (received) => {

@@ -16,6 +16,7 @@ import type { PlanningJob } from '@systole/compat/call/planning';
 import type { AgentPlaces } from '@systole/ra';
 import { endProtection } from '@systole/linux/processes/oom-protection';
 import type { AnswerMessage, PackedHistory, QuestionMessage, HistoryContext } from './messages.ts';
+import type { Trial, TrialResult } from './request-trial.ts';
 
 const program = new URL('./answers-process.ts', import.meta.url);
 
@@ -29,7 +30,7 @@ const operatorIdleMs = 5 * 60_000;
 const backgroundIdleMs = 2000;
 /** Sending a large CIB blocks the daemon's main thread, so it is limited to 1/10 of the time. */
 const handOverShare = 10;
-/** Queries yield to the services. Tools do not, because an agent that waits for one would time out on a busy node. */
+/** Queries yield to the services. Tools and trials do not, because a caller that waits for one would time out on a busy node. */
 const nice = { query: 10, tool: 0 };
 
 /** A message without its id. */
@@ -62,12 +63,19 @@ export class Answers {
     present: Present,
     shell: string,
   ): Promise<QuestionOutcome<AnswerTo<Query>>> {
-    const outcome = await this.#inTurn(() => {
-      const message = { question, present, ...(cib === this.#cib ? {} : { cib }) };
-      this.#cib = cib;
-      return message;
-    }, shell);
+    const outcome = await this.#inTurn(() => ({ question, present, ...this.#unlessCached(cib) }), shell);
     return outcome as QuestionOutcome<AnswerTo<Query>>;
+  }
+
+  /** Measures the cost of a large request. */
+  async tryRequest(trial: Trial, cib: Cib): Promise<QuestionOutcome<TrialResult>> {
+    return (await this.#inTurn(() => ({ trial, ...this.#unlessCached(cib) }), '')) as QuestionOutcome<TrialResult>;
+  }
+
+  #unlessCached(cib: Cib): { readonly cib?: Cib } {
+    const isCached = cib === this.#cib;
+    this.#cib = cib;
+    return isCached ? {} : { cib };
   }
 
   /** Pass the same history object until the members are queried again, so that it is sent only once. */
@@ -136,7 +144,7 @@ export class Answers {
     }
     const id = this.#next++;
     const message: QuestionMessage = { id, ...prepare() };
-    prioritize(child, 'job' in message ? nice.tool : nice.query);
+    prioritize(child, 'job' in message || 'trial' in message ? nice.tool : nice.query);
     return new Promise((resolve) => {
       const end = (outcome: QuestionOutcome): void => {
         clearTimeout(late);

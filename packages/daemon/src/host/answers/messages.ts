@@ -6,6 +6,7 @@ import type { EventRow } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { PlanningJob } from '@systole/compat/call/planning';
 import type { Part } from '@systole/node';
+import type { Trial } from './request-trial.ts';
 
 /** The members' histories, still compressed. */
 export interface PackedHistory {
@@ -24,6 +25,7 @@ export interface HistoryContext extends Pick<MergedHistory, 'now' | 'services'> 
 /** If the CIB or the history is omitted, the process uses the last one that it received. */
 export type QuestionMessage = { readonly id: number } & (
   | { readonly question: Question; readonly present: Present; readonly cib?: Cib }
+  | { readonly trial: Trial; readonly cib?: Cib }
   | { readonly job: PlanningJob }
   | ({ readonly timeline: TimelineQuestion; readonly history?: PackedHistory } & HistoryContext)
 );

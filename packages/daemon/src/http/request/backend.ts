@@ -31,7 +31,7 @@ export interface Caller {
 
 export interface Backend extends StatusSources {
   /** Runs explanations, plans and history queries in a separate process. */
-  readonly answers: Pick<Answers, 'ask' | 'askHistory' | 'askTool'>;
+  readonly answers: Pick<Answers, 'ask' | 'askHistory' | 'askTool' | 'tryRequest'>;
   /** Stores a new version of a service's files or release. @throws SystoleError with the reason for a refusal. */
   readonly createVersion: (request: NewVersionRequest) => Promise<NewVersion>;
   readonly services: Pick<ServiceCommands, 'run'>;

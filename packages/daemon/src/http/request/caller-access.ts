@@ -3,7 +3,7 @@
  * is checked against the ACLs in the configuration (`@systole/cib`). Otherwise anyone who can open the socket has full
  * access. Root and the cluster user are never restricted. Actions and refusals are logged with the caller's name.
  */
-import { type NetworkChange, type StatusReport } from '@systole/api';
+import { type NetworkChange, type RequestKind, type StatusReport } from '@systole/api';
 import {
   type AccessRequest,
   applyChange,
@@ -30,6 +30,7 @@ import type { NodeRequest, ClusterQuery } from '@systole/node';
 import { isDriven, restrictedUserOf } from '@systole/procedures/driven-record';
 import { changesRefused } from '@systole/status/disk-problems';
 import type { Backend, Caller } from './backend.ts';
+import { type Body, refusalOfTrial } from './body.ts';
 import { refusalOfRestart } from './failing-restart.ts';
 import { visibleNames, withoutHistories } from './visible-names.ts';
 
@@ -132,6 +133,11 @@ export class CallerAccess {
   /** Requires full read access, for data that cannot be filtered: events, transitions and the change history. */
   refusalToReadAll(what: string): Extract<Answer, { ok: false }> | undefined {
     return this.refusal({ type: 'all', right: 'read', what });
+  }
+
+  /** Returns undefined if the main thread may process the body. */
+  refusalOfTrial(kind: RequestKind, body: Body): ReturnType<typeof refusalOfTrial> {
+    return refusalOfTrial(this.#backend, kind, body);
   }
 
   /** Like `status()`, but may wait briefly under load. Concurrent callers who may read everything receive the same object. */

@@ -2,6 +2,8 @@
 import {
   type JsonRouteId,
   type ParametersOf,
+  type RequestKind,
+  requestLimits,
   type RequestOf,
   type ResponseOf,
   type Route,
@@ -11,8 +13,10 @@ import {
 import { ok } from '@systole/kernel';
 import { clusterUser } from '@systole/linux/system/accounts';
 import type { NodeRequest } from '@systole/node';
+import { parseBody, readBody } from './body.ts';
 import { type CallerAccess, describeRequest } from './caller-access.ts';
-import { type App, type AppContext, invalid, readJson, type Refusal, refuse } from './respond.ts';
+import { type App, type AppContext, type Refusal, refuse } from './respond.ts';
+import { JsonCounter } from './value-counters.ts';
 
 export interface Call<Id extends RouteId> {
   readonly body: RequestOf<Id>;
@@ -67,16 +71,26 @@ export function addRoute<Id extends RouteId>(
 async function dispatch(route: Route, handler: AnyHandler, context: AppContext): Promise<Outcome<unknown> | Response> {
   const { access } = context.var;
   const { summary, action = summary.charAt(0).toLowerCase() + summary.slice(1) } = route;
-  const body = route.request === undefined ? ok(undefined) : await readJson(context, route.request.schema);
+  const body = route.request === undefined ? ok(undefined) : await readJson(context, route.request.schema, route);
   if (!body.ok) {
     // Exit codes depend on this released order: a missing read permission, an invalid body, any other permission.
     const refused = route.permission === 'read' ? refusalOf(route, access, action) : undefined;
-    return refused ?? invalid(body.error);
+    return refused ?? body;
   }
   const call = { body: body.value, query: { ...context.req.query(), ...context.req.param() }, access, context };
   if (!('forward' in handler)) return refusalOf(route, access, action) ?? (await handler(call));
   const request = handler.forward(call);
   return refusalOf(route, access, describeRequest(request)) ?? (await access.request(request));
+}
+
+async function readJson(
+  context: AppContext,
+  kind: RequestKind,
+  { limit = 'command' }: Route,
+): Promise<Outcome<unknown>> {
+  const body = await readBody(context, requestLimits[limit], new JsonCounter());
+  if (!body.ok) return body;
+  return (await context.var.access.refusalOfTrial(kind, body.value)) ?? parseBody(kind, body.value);
 }
 
 function refusalOf({ permission }: Route, access: CallerAccess, what: string): Refusal | undefined {

@@ -3,12 +3,14 @@
  * into responses.
  */
 import type { IncomingMessage } from 'node:http';
-import { checkRequest, type ErrorBody, type RequestKind, statusOfCode } from '@systole/api';
+import { type ErrorBody, type RequestKind, statusOfCode } from '@systole/api';
 import type { Answer } from '@systole/crm';
-import { fail, type Result, SystoleError } from '@systole/kernel';
+import { SystoleError } from '@systole/kernel';
 import { type Context, Hono } from 'hono';
 import type { SessionToken } from '../sessions/session-token.ts';
+import { parseBody, readBody, untriedMax } from './body.ts';
 import type { CallerAccess } from './caller-access.ts';
+import { JsonCounter } from './value-counters.ts';
 
 export type Environment = {
   /** Supplied by the HTTP server. Absent for requests that do not come through a socket. */
@@ -51,24 +53,15 @@ export function postRoute<T>(
   );
 }
 
-/** Validates a request body of the given kind, for handlers that build their own response. */
+/** Validates a request body of the console, for handlers that build their own response. None is large enough to need a trial. */
 export async function withJson<T>(
   context: AppContext,
   kind: RequestKind,
   respond: (request: T) => Response | Promise<Response>,
 ): Promise<Response> {
-  const checked = await readJson<T>(context, kind);
-  return checked.ok ? await respond(checked.value) : refuse(context, invalid(checked.error));
-}
-
-export async function readJson<T>(context: AppContext, kind: RequestKind): Promise<Result<T, string>> {
-  let body: unknown;
-  try {
-    body = await context.req.json();
-  } catch (error) {
-    return fail(`the request is not valid JSON: ${(error as Error).message}`);
-  }
-  return checkRequest<T>(kind, body);
+  const body = await readBody(context, untriedMax, new JsonCounter());
+  const checked = body.ok ? parseBody<T>(kind, body.value) : body;
+  return checked.ok ? await respond(checked.value) : refuse(context, checked);
 }
 
 async function answerWith(context: AppContext, answered: Promise<Answer>): Promise<Response> {

@@ -1,7 +1,7 @@
 /**
  * Serves the Pacemaker-compatible programs (`@systole/compat`), for this node and for the remote nodes that it holds.
  */
-import type { StatusReport } from '@systole/api';
+import { requestLimits, routes, statusOfCode, type StatusReport } from '@systole/api';
 import { type Cib, nodesOutside, policyInput, earlierConfigurations } from '@systole/cib';
 import { withAdmissionWarnings } from '@systole/compat/admission';
 import { configurationAsStarted, withDefinition } from '@systole/compat/as-started';
@@ -15,10 +15,12 @@ import { type ClusterState, readClusterState, resourceRows } from '@systole/pe';
 import { membershipOf } from '@systole/status/membership';
 import { withKnownAddresses } from '../../host/names/known-addresses.ts';
 import type { Backend } from '../request/backend.ts';
+import { type Body, readBody, refusalOfTrial } from '../request/body.ts';
 import { CallerAccess } from '../request/caller-access.ts';
 import type { SomeHandlers } from '../request/dispatch.ts';
 import { invalid, refuse } from '../request/respond.ts';
 import { untilIdle } from '../request/until-idle.ts';
+import { CallCounter } from '../request/value-counters.ts';
 
 interface Asking {
   readonly access: Pick<CallerAccess, 'cib' | 'status' | 'isBound' | 'request'>;
@@ -33,11 +35,14 @@ interface Asking {
   readonly signal: AbortSignal;
 }
 
+const usageError = (message: string): string => `e ${message}\nx 64\n`;
+
 export const agentHandlers = (backend: Backend) =>
   ({
     runTool: async ({ access, context }) => {
-      const body = new Uint8Array(await context.req.arrayBuffer());
-      const answer = await answered(backend, body, {
+      const body = await readBody(context, requestLimits[routes.runTool.limit], new CallCounter());
+      if (!body.ok) return context.text(usageError(body.message), statusOfCode[body.code]);
+      const answer = await answered(backend, body.value, {
         access,
         self: backend.node.self,
         refusesFiles: !access.caller.isPrivileged,
@@ -49,11 +54,13 @@ export const agentHandlers = (backend: Backend) =>
 
 async function answered(
   backend: Backend,
-  body: Uint8Array,
+  body: Body,
   { access, signal, planningCib = () => access.cib(), visible = (cib) => cib, ...place }: Asking,
 ): Promise<{ readonly ok: true; readonly value: string } | { readonly ok: false; readonly error: string }> {
   const { node, wall, timeZone } = backend;
-  const call = readCall(body);
+  const refusal = await refusalOfTrial(backend, 'tool', body);
+  if (refusal !== undefined) return { ok: true, value: usageError(refusal.message) };
+  const call = readCall(body.bytes);
   if (!call.ok) return call;
   const isQuorate = node.controller.state.quorum === 'held';
   const { instance } = call.value;
@@ -133,6 +140,8 @@ export async function answerRemote(backend: Backend, node: string, body: unknown
     planningCib: () => access.cib(),
     ...(isGuest ? { host: backend.node.self } : {}),
   };
-  const answer = await answered(backend, Buffer.from(String(body), 'latin1'), asking);
-  return answer.ok ? answer.value : `e ${answer.error}\nx 64\n`;
+  const [bytes, counter] = [Buffer.from(String(body), 'latin1'), new CallCounter()];
+  counter.add(bytes);
+  const answer = await answered(backend, { bytes, values: counter.values }, asking);
+  return answer.ok ? answer.value : usageError(answer.error);
 }
