@@ -13,6 +13,7 @@ const samples: readonly (readonly [keyof typeof nodeFacts, unknown, string])[] =
   ['leases', [{ service: 'wiki', durationMs: 1000, resources: ['a', 'b'] }], 'wiki,1000,a,b'],
   ['readiness', { missing: [{ what: 'nginx' }] }, '{"missing":[{"what":"nginx"}]}'],
   ['standbyProblems', [{ primitives: [], text: 'differs' }], '[{"primitives":[],"text":"differs"}]'],
+  ['brokenLink', true, 'retrying'],
   ['diskStall', { from: 1, to: 2 }, '1;2'],
   ['pendingRestart', { running: '1.0.0', installed: '1.1.0' }, '1.0.0;1.1.0'],
   ['uncleanReboot', { at: 5 }, '5;'],

@@ -59,6 +59,7 @@ import { CleanDepartures } from './quorum/clean-departures.ts';
 import { departureProblem, haveQuorum, isLastVote } from './quorum/departure.ts';
 import { AddressRouter, addressRouterId } from './routing/address-router.ts';
 import { routeAlertsEffect } from './routing/alerts-router.ts';
+import { BrokenLinks, brokenLinksId } from './routing/broken-links.ts';
 import { ChangeGate } from './routing/change-gate.ts';
 import { ConnectionRouter } from './routing/connection-router.ts';
 import { CrmRouter } from './routing/crm-router.ts';
@@ -110,6 +111,7 @@ export class ClusterNode {
   readonly #connections: ConnectionRouter;
   readonly #probes: ProbeRouter;
   readonly #leases: LeaseRouter;
+  readonly #brokenLinks: BrokenLinks;
   readonly #gate: ChangeGate;
   readonly #operations: OperationFinisher;
   readonly #supervisor: ProcedureSupervisor;
@@ -324,6 +326,7 @@ export class ClusterNode {
     );
     this.#probes = new ProbeRouter(self, this.#crm, Math.floor(wallClock()), this.#context);
     this.#leases = new LeaseRouter(this.#crm, () => this.#leaseFacts(), this.#context);
+    this.#brokenLinks = new BrokenLinks(self, this.#crm, this.#links, this.#context);
     const present = () => ({ now: wallClock(), timeZone });
     this.#supervisor = new ProcedureSupervisor(self, this.#crm, present, this.#context);
     this.#gate = new ChangeGate(
@@ -587,6 +590,7 @@ export class ClusterNode {
       this.#addresses.check();
       this.#probes.check();
       this.#leases.check();
+      this.#brokenLinks.check();
     } while (this.#work.length > 0);
     return this.#effects;
   }
@@ -744,6 +748,7 @@ export class ClusterNode {
     if (requestId === supervisorId) return;
     if (requestId === addressRouterId) return this.#addresses.answered(answer.ok);
     if (requestId === probeRouterId) return this.#probes.answered();
+    if (requestId === brokenLinksId) return this.#brokenLinks.answered();
     if (requestId === leaseRouterId) return this.#leases.answered();
     if (this.#requests.barrierEnded(requestId, answer) || this.#operations.answered(requestId, answer)) return;
     const final = this.#gate.answered(requestId, answer);

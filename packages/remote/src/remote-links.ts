@@ -77,6 +77,13 @@ export class RemoteLinks implements Subsystem<LinksInput, LinksEffect> {
     return [...this.#holds.values()].filter(({ phase }) => phase === 'held').map(({ node }) => node);
   }
 
+  /** The nodes that the cluster counts as connected through this member, although their links are being retried. */
+  get broken(): readonly string[] {
+    return [...this.#holds.values()]
+      .filter(({ phase, incarnation }) => phase !== 'held' && incarnation !== undefined)
+      .map(({ node }) => node);
+  }
+
   step(input: LinksInput, now: Instant): readonly LinksEffect[] {
     const effects = this.#context.begin(later(this.#context.now, Math.min(elapsed(this.#hostNow, now), stepGapMaxMs)));
     this.#hostNow = now;

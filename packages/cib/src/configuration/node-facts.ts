@@ -121,6 +121,8 @@ export const nodeFacts = {
   unreachable: { name: '#unreachable-', schema: text, alerts: 'resources' },
 
   leases: { name: '#leases', schema: leases },
+  /** The node is retrying its link to a remote or guest node, which still counts as online. */
+  brokenLink: { name: '#broken-link-', schema: flag('retrying') },
   /** What the members tell each other about the client probes of a service. */
   probes: { name: '#probes-', schema: json(isProbeReport) },
   /** The TLS certificates that the node's instance of a service presents. */

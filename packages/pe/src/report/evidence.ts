@@ -1,7 +1,7 @@
 /** Decides whether there is current evidence that a resource works. The absence of a failure is none. */
-import type { OperationRecord } from '@systole/cib';
+import { nodeFacts, type OperationRecord, readFact } from '@systole/cib';
 import { exitCode } from '@systole/kernel';
-import type { History } from '../observe/cluster-state.ts';
+import type { ClusterState, History, Node } from '../observe/cluster-state.ts';
 import { isPending } from '../observe/records.ts';
 
 /** How long the result of a start or a probe counts. The first monitor normally follows it immediately. */
@@ -24,10 +24,16 @@ const runningCodes: ReadonlySet<number> = new Set([
 const showsRunning = (record: OperationRecord): boolean =>
   !isPending(record) && record.operation !== 'stop' && runningCodes.has(record.exitCode);
 
+/** The engine counts a remote or guest node as online while it reconnects. For a guest, that can be the whole fencing grace period. */
+function isConnected({ nodes }: ClusterState, { name, kind, isOnline, status }: Node): boolean {
+  const isRetrying = (member: Node): boolean =>
+    member.isOnline && readFact(member.attributes, nodeFacts.brokenLink, name) === true;
+  return isOnline && status?.inCluster !== 'false' && (kind === 'member' || !nodes.some(isRetrying));
+}
+
 /** A recurring monitor records only changes, so its last success counts for as long as its node is connected. */
-export function missingEvidence(histories: readonly History[]): MissingEvidence | undefined {
-  // The engine counts a remote node as online while it reconnects.
-  const connected = histories.filter(({ node }) => node.isOnline && node.status?.inCluster !== 'false');
+export function missingEvidence(state: ClusterState, histories: readonly History[]): MissingEvidence | undefined {
+  const connected = histories.filter(({ node }) => isConnected(state, node));
   if (connected.length < histories.length) return { cause: 'disconnected', since: 0 };
   const results = connected.flatMap(({ observation }) => observation.current.filter(showsRunning));
   if (results.some(({ intervalMs }) => intervalMs > 0)) return undefined;

@@ -84,7 +84,7 @@ export function observedRows(state: ClusterState): readonly ObservedRow[] {
 
 /** Undefined if the row has evidence, or needs none because it is not said to be running. */
 export const evidenceMissingFor = (state: ClusterState, row: ObservedRow): MissingEvidence | undefined =>
-  isKnownToRun(row) ? missingEvidence(historiesOf(state, row)) : undefined;
+  isKnownToRun(row) ? missingEvidence(state, historiesOf(state, row)) : undefined;
 
 /** Only a running monitor vouches for `in-sync`. A reported problem stays, because nothing shows that it has ended. */
 const confirmed = ({ flags }: ResourceStatusRow, replication: Replication | undefined): Replication | undefined =>
