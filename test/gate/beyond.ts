@@ -1,4 +1,5 @@
 /** Prints the name and the command of each test on real daemons that the gate leaves to `.ci/search`. */
+import { deployments } from '../service-faults/databases/suite.ts';
 import { faults } from '../service-faults/faults.ts';
 import { gatedFaults, setups } from '../service-faults/table.ts';
 import { onPlatform, searchedFiles } from './parts.ts';
@@ -9,3 +10,5 @@ for (const { name, command } of [...onPlatform('debian-13', 'web'), ...onPlatfor
   console.log(`${name} ${command}`);
 for (const { name } of setups.filter((setup) => gatedFaults(setup).length < faults.length))
   console.log(`faults-${name} npm run faults -- --setup '^${name}$'`);
+for (const { name } of deployments)
+  console.log(`soak-${name} npm run faults -- --database ${name} --soak 30 --seed {seed}`);

@@ -53,7 +53,6 @@ export const searchedFiles: readonly string[] = [
   'keepalived-differential',
   'keepalived-parity',
   'lifecycle',
-  'mariadb',
   'minimal-root',
   'pacemaker-parity',
   'paf',

@@ -4,53 +4,12 @@
  * affect a measurement.
  */
 import process from 'node:process';
-import { Valkey } from 'iovalkey';
+import { type Connection, connectorFor } from './database-connections.ts';
 
-interface Connection {
-  write(number: number): Promise<unknown>;
-  close(): void;
-}
-
-const [protocol, hostList = '', everyMs, firstNumber] = process.argv.slice(2);
+const [protocol = '', hostList = '', everyMs, firstNumber] = process.argv.slice(2);
 const hosts = hostList.split(',');
+const connect = connectorFor(protocol);
 const timeoutMs = 1000;
-const sentinelPort = 26_379;
-
-function redis(host: string, port: number, password?: string): Valkey {
-  const client = new Valkey({
-    host,
-    port,
-    ...(password !== undefined && { password }),
-    enableReadyCheck: false,
-    retryStrategy: () => null,
-    connectTimeout: timeoutMs,
-    commandTimeout: timeoutMs,
-    disconnectTimeout: 0,
-  });
-  // The command fails too.
-  return client.on('error', () => undefined);
-}
-
-async function askSentinel(host: string): Promise<string> {
-  const sentinel = redis(host, sentinelPort);
-  const reply = await sentinel.call('SENTINEL', 'get-master-addr-by-name', 'shop').finally(() => sentinel.disconnect());
-  return String((reply as readonly string[])[0]);
-}
-
-async function connect(host: string): Promise<Connection> {
-  if (protocol === 'mariadb') {
-    const { createConnection } = await import('mysql2/promise');
-    const login = { user: 'client', password: 'secret', database: 'shop' };
-    const session = await createConnection({ host, ...login, connectTimeout: timeoutMs });
-    session.on('error', () => undefined);
-    return {
-      write: (number) => session.query({ sql: `INSERT INTO orders VALUES (${number})`, timeout: timeoutMs }),
-      close: () => session.destroy(),
-    };
-  }
-  const client = redis(protocol === 'sentinel' ? await askSentinel(host) : host, 6379, 'secret');
-  return { write: (number) => client.sadd('orders', number), close: () => client.disconnect() };
-}
 
 const idle: Connection[] = [];
 
@@ -58,7 +17,7 @@ const idle: Connection[] = [];
 async function attempt(number: number): Promise<void> {
   let connection = idle.pop();
   try {
-    connection ??= await connect(hosts[number % hosts.length] ?? '');
+    connection ??= await connect(hosts[number % hosts.length] ?? '', timeoutMs);
     await connection.write(number);
     console.log(`${number} ${Date.now()}`);
     idle.push(connection);

@@ -91,6 +91,11 @@ export class Network {
     await this.#filter(`iifname "${this.port(from)}" oifname "${this.port(to)}" drop`);
   }
 
+  /** Drops all packets from and to a machine, also after it has rebooted, until `unblock` is called. */
+  async isolate(name: string): Promise<void> {
+    for (const side of ['iifname', 'oifname']) await this.#filter(`${side} "${this.port(name)}" drop`);
+  }
+
   /** Drops a machine's UDP datagrams in both directions, until `unblock` is called. */
   async blockDatagrams(name: string): Promise<void> {
     for (const side of ['iifname', 'oifname']) await this.#filter(`${side} "${this.port(name)}" meta l4proto udp drop`);

@@ -18,6 +18,8 @@ export interface Scene {
   readonly impose: (nodes: readonly string[], condition: Condition) => Promise<() => Promise<void>>;
   /** Records something that the cluster claims although it is false. */
   readonly falseClaim: (text: string) => void;
+  /** Records that the operator has accepted the loss of recent writes, by forcing a promotion. */
+  readonly acceptLoss: () => void;
   /** Records a detail of this run of the fault. */
   readonly note: (text: string) => void;
   /** Waits until the client's requests succeed steadily, or until they count as waiting for an operator. */

@@ -15,6 +15,8 @@ export interface Expectation {
   readonly outageMsMax?: number;
   /** How many acknowledged writes asynchronous replication may lose. */
   readonly lostWritesMax?: number;
+  /** For how long asynchronous replication may acknowledge writes that are then lost. */
+  readonly lossMsMax?: number | undefined;
 }
 
 export interface Observations {
@@ -25,6 +27,8 @@ export interface Observations {
   readonly hasRecovered: boolean;
   /** The numbers of the acknowledged writes that can no longer be read after this fault. */
   readonly lostWrites: readonly number[];
+  /** When those of the concurrent clients were acknowledged. */
+  readonly lostAt?: readonly number[];
   /** What the status reported during the fault, and how soon it had to reflect a failure. */
   readonly status: { readonly answers: readonly StatusAnswer[]; readonly deadlines: Deadlines };
   /** The false claims that the fault itself has found. */
@@ -37,6 +41,9 @@ export interface Verdict {
   readonly violations: Partial<Readonly<Record<Rule, string>>>;
 }
 
+/** The concurrent clients write at least once in this time. */
+const lossResolutionMs = 100;
+
 export function judge(expectation: Expectation, seen: Observations): Verdict {
   const { startsCopy, overlapMsMax = 0, startsMax = Infinity, outageMsMax = Infinity, lostWritesMax = 0 } = expectation;
   const violations: Partial<Record<Rule, string>> = {};
@@ -46,6 +53,9 @@ export function judge(expectation: Expectation, seen: Observations): Verdict {
   if (writers !== undefined) violations['one copy'] = `${writers.join(' and ')} both accepted writes`;
   if (seen.lostWrites.length > lostWritesMax)
     violations['no lost write'] = `${seen.lostWrites.length} writes were lost`;
+  const lossMs = new Set(seen.lostAt?.map((at) => Math.floor(at / lossResolutionMs))).size * lossResolutionMs;
+  if (lossMs > (expectation.lossMsMax ?? Infinity))
+    violations['no lost write'] = `the writes of ${(lossMs / 1000).toFixed(1)} s were lost`;
   if (!seen.hasRecovered) violations['no operator'] = 'the service or its redundancy did not return';
   const exited = interruptions(seen.samples).map(({ node, pid }) => `${pid ?? 'none'} on ${node}`);
   if (exited.length > startsMax)

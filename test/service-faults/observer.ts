@@ -7,6 +7,7 @@ import { serviceAddress, type Setup } from './setup.ts';
 const sampleEveryMs = 250;
 /** Each node's direct writes are numbered from its own multiple of this, so that all writes have distinct numbers. */
 const numbersPerClient = 1_000_000;
+const firstConcurrentNumber = 100 * numbersPerClient;
 /** On the client: the numbers of the successful requests. */
 const successFile = '/run/successful-requests';
 
@@ -39,6 +40,8 @@ export class Observer implements Disposable {
   readonly requests: Request[] = [];
   readonly samples: Sample[] = [];
   readonly probes: Probe[] = [];
+  /** When each write of the concurrent clients was acknowledged, by its number. */
+  readonly concurrentWrites = new Map<number, number>();
   readonly #lab: Lab;
   readonly #setup: Setup;
   readonly #address: string;
@@ -63,7 +66,17 @@ export class Observer implements Disposable {
           this.probes.push({ at: performance.now(), node, number, state: state as Probe['state'] }),
         );
     }
+    if (setup.clients !== undefined) this.#startClients(setup.clients);
     this.#timer = setTimeout(() => void this.#sample(), sampleEveryMs);
+  }
+
+  #startClients(command: readonly string[]): void {
+    const clients = this.#lab.client.start([...command, String(firstConcurrentNumber)], (line) => {
+      const [, number, at] = /^(\d+) (\d+)$/u.exec(line) ?? [];
+      if (number === undefined) console.error(`clients: ${line}`);
+      else this.concurrentWrites.set(Number(number), Number(at));
+    });
+    this.#clients.push(clients);
   }
 
   /** Repeats a script on the client. It must print `$n` and its result. */
@@ -134,7 +147,8 @@ export class Observer implements Disposable {
   /** The numbers of all acknowledged writes, through any address. */
   acknowledged(): readonly number[] {
     const direct = this.probes.filter(({ state }) => state === 'writable');
-    return [...this.requests.filter(({ isOk }) => isOk), ...direct].map(({ number }) => number);
+    const single = [...this.requests.filter(({ isOk }) => isOk), ...direct].map(({ number }) => number);
+    return [...single, ...this.concurrentWrites.keys()];
   }
 
   processes(node: string, pattern: RegExp): readonly number[] {

@@ -33,6 +33,8 @@ export interface Replication {
   readonly pausedDisk?: Condition;
   /** If replication is asynchronous: how many acknowledged writes one fault may lose. About four are made per second. */
   readonly lostWritesMax?: number;
+  /** Replaces that limit for a set-up with `clients`: for how long writes may be acknowledged, and then lost. */
+  readonly lossMsMax?: number | undefined;
   /** How long the replica may be silent before it counts as lost, if that is not 10 s. */
   readonly timeoutMs?: number;
 }
@@ -71,6 +73,8 @@ export interface Setup {
   readonly request: string;
   /** If a request stores its number: prints all stored numbers, on the client. */
   readonly readBack?: string;
+  /** A program with concurrent clients, which prints `NUMBER TIME` for each acknowledged write. Its argument is the first number. */
+  readonly clients?: readonly string[];
   /** Matches the command line of the service's main process. A copy is a node with such a process. */
   readonly mainProcess: RegExp;
   /** If a main process may be paused: it is a copy only while this file on its node matches. */

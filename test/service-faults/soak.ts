@@ -2,6 +2,7 @@
 import { sleep } from '../lab/command.ts';
 import { Choices } from '../soak/random.ts';
 import { type Fault, faults, type Scene } from './faults.ts';
+import type { Expectation } from './judge.ts';
 import type { Setup } from './setup.ts';
 import { holdsWithin } from './wait.ts';
 
@@ -12,11 +13,13 @@ const earlyShare = 0.4;
 
 type Inject = (scene: Scene, choices: Choices) => Promise<unknown>;
 
-export interface Kind {
+export interface Kind extends Expectation {
   readonly name: string;
   readonly weight: number;
   /** It is meaningless unless both nodes are up, so it never follows another fault early. */
   readonly needsRedundancy?: true;
+  /** It has no meaning in a smaller cluster. */
+  readonly nodesMin?: number;
   readonly inject: Inject;
 }
 
@@ -77,7 +80,7 @@ export async function splitBrain(scene: Scene): Promise<void> {
 }
 
 /** The seed decides the faults and their parameters. A longer sequence begins with the same faults as a shorter one. */
-export function soakFaults({ kinds }: Soak, seed: number, count: number): readonly Fault[] {
+export function soakFaults(kinds: readonly Kind[], seed: number, count: number): readonly Fault[] {
   const choices = new Choices(seed);
   const rounds = Array.from({ length: count }, () => {
     const kind = choices.weighted(kinds);
@@ -89,6 +92,7 @@ export function soakFaults({ kinds }: Soak, seed: number, count: number): readon
     };
   });
   return rounds.map(({ kind, ownSeed, earlyAfterMs }, index) => ({
+    ...kind,
     name: `${index + 1}. ${kind.name}${index > 0 && earlyAfterMs !== undefined ? ', early' : ''}`,
     nextFaultAfterMs: rounds[index + 1]?.earlyAfterMs,
     inject: (scene) => kind.inject(scene, new Choices(ownSeed)),

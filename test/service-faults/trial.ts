@@ -78,6 +78,8 @@ class Trial {
   async awaitStart(): Promise<void> {
     if (!(await this.#recovers()) || !(await this.#regainsRedundancy()))
       throw new Error(`the service does not work:\n${await this.#ask('status')}`);
+    if (this.#setup.clients !== undefined)
+      await until('the concurrent clients write', () => this.#observer.concurrentWrites.size > 0, this.#recoveryMs);
   }
 
   async run(fault: Fault): Promise<Omit<Cell, 'setup' | 'fault'>> {
@@ -88,6 +90,7 @@ class Trial {
     const falseClaims: string[] = [];
     const notes: string[] = [];
     const conditions = new Set<() => Promise<void>>();
+    let isLossAccepted = false;
     const scene: Scene = {
       cluster,
       setup: this.#setup,
@@ -103,6 +106,7 @@ class Trial {
         return end;
       },
       falseClaim: (text) => falseClaims.push(text),
+      acceptLoss: () => void (isLossAccepted = true),
       note: (text) => void notes.push(text),
       serviceWorks: () => this.#serviceWorks(),
       reportsLostRedundancy: async () => {
@@ -130,20 +134,26 @@ class Trial {
     const outcome = play();
     const answers = await this.#watchStatus(outcome, since);
     const hasRecovered = await outcome;
-    const lostWritesMax = this.#setup.standby?.replication?.lostWritesMax ?? 0;
+    const { lossMsMax, lostWritesMax = lossMsMax === undefined ? 0 : Infinity } =
+      this.#setup.standby?.replication ?? {};
+    const missing = observer.requests.at(-1)?.isOk === true ? await this.#lostWrites() : [];
+    if (missing.length > 0) notes.push(`${missing.length} acknowledged writes are missing, from number ${missing[0]}`);
+    const lostWrites = isLossAccepted ? [] : missing;
     const verdict = judge(
-      { lostWritesMax, overlapMsMax: this.#setup.standby?.overlapMsMax, ...fault },
+      { lostWritesMax, lossMsMax, overlapMsMax: this.#setup.standby?.overlapMsMax, ...fault },
       {
         probes: observer.probes.slice(firstProbe),
         requests: observer.requests.slice(firstRequest),
         samples: observer.samples.slice(firstSample),
         hasRecovered,
-        lostWrites: observer.requests.at(-1)?.isOk === true ? await this.#lostWrites() : [],
+        lostWrites,
+        lostAt: lostWrites.flatMap((number) => observer.concurrentWrites.get(number) ?? []),
         status: { answers, deadlines: deadlinesOf(this.#setup) },
         falseClaims,
       },
     );
     this.#needsOperator = !hasRecovered || observer.copies().length > 1;
+    if (!hasRecovered) notes.push(`the status is:\n${await this.#ask('status')}`);
     if (Object.keys(verdict.violations).length > 0) await this.#logEvidence(since);
     const degradedUntil = observer.probes.slice(firstProbe).findLast(({ state }) => state === 'unready')?.at ?? since;
     const isMeasured = this.#setup.standby !== undefined && fault.nextFaultAfterMs === undefined && hasRecovered;

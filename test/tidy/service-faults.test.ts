@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { databaseKinds } from '@systole/services/databases/kinds';
 import { recipes } from '@systole/services/recipes/recipes';
 import { describe, expect, test } from 'vitest';
+import { databases } from '../service-faults/databases/suite.ts';
 import { faults } from '../service-faults/faults.ts';
 import { judge, type Observations } from '../service-faults/judge.ts';
 import type { Probe } from '../service-faults/observer.ts';
@@ -16,6 +17,10 @@ test('every recipe, example and database has a set-up, or a reason why not', () 
   const published = new Set([...[...recipes, ...examples].map(({ name }) => name), ...Object.keys(databaseKinds)]);
   const columns = new Set(setups.map(({ name, variantOf }) => variantOf ?? name));
   expect([...columns, ...Object.keys(leftOut)].toSorted()).toEqual([...published].toSorted());
+});
+
+test('every kind of database is in the database suite', () => {
+  expect(databases.map(({ kind }) => kind)).toEqual(expect.arrayContaining(Object.keys(databaseKinds)));
 });
 
 test('every known failure names a cell', () => {
@@ -62,6 +67,11 @@ test('the judge tells two writers from a failover and back', () => {
 test('the judge bounds the loss of asynchronous replication', () => {
   expect(broken({ lostWritesMax: 2 }, { ...seen('n1:1'), lostWrites: [1, 2] })).toEqual([]);
   expect(broken({ lostWritesMax: 2 }, { ...seen('n1:1'), lostWrites: [1, 2, 3] })).toEqual(['no lost write']);
+});
+
+test('the judge adds up the periods whose writes are lost', () => {
+  expect(broken({ lossMsMax: 200 }, { ...seen('n1:1'), lostAt: [0, 10, 20, 9000] })).toEqual([]);
+  expect(broken({ lossMsMax: 200 }, { ...seen('n1:1'), lostAt: [0, 100, 9000] })).toEqual(['no lost write']);
 });
 
 test('the judge tolerates an overlap only if the set-up declares it, and it ends in time', () => {

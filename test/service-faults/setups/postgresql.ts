@@ -18,7 +18,7 @@ export const psql = `${login} timeout 5 ${client} -c`;
 const reload = 'pkill -HUP -of ^/usr/lib/postgresql/15/bin/postgres || :';
 
 /** 1.3 GB of WAL. Switching to a new segment is the cheapest way to write one. */
-const bulkWrite = `for segment in $(seq 80); do
+export const bulkWrite = `for segment in $(seq 80); do
   echo "SELECT pg_logical_emit_message(false, 'bulk', ''), pg_switch_wal();"
 done | sed '$a CHECKPOINT;' | ${login} ${client} >/dev/null`;
 

@@ -1,31 +1,17 @@
-/** The database soak: the table's faults, harsher ones, and administrators' actions, for PostgreSQL with one standby and with two. */
+/** The faults that only PostgreSQL has. */
 import { readFileSync } from 'node:fs';
-import type { Choices } from '../soak/random.ts';
-import { administration } from './administration.ts';
-import type { Scene } from './faults.ts';
+import { sleep } from '../../lab/command.ts';
+import type { Choices } from '../../soak/random.ts';
+import { administration } from './postgresql-administration.ts';
+import type { Scene } from '../faults.ts';
 import { diskFaults } from './postgresql-disks.ts';
 import { standbyFaults } from './postgresql-standbys.ts';
-import { postgresql, postgresqlStandbys } from './setups/postgresql.ts';
-import {
-  cutBoth,
-  cutPower,
-  fencing,
-  fromTable,
-  type Kind,
-  onStandby,
-  restorePower,
-  type Soak,
-  splitBrain,
-} from './soak.ts';
-import { holdsWithin } from './wait.ts';
+import { cutPower, fromTable, type Kind, restorePower } from '../soak.ts';
+import { losePrimary, stallReplication } from './steps.ts';
+import { holdsWithin } from '../wait.ts';
 
 /** By then, a node has been fenced, has booted, and has begun to rejoin. */
 const rejoinBeginsMs = 120_000;
-
-async function freezeMachine(scene: Scene): Promise<void> {
-  await scene.cluster.sh(scene.active, 'kill -STOP -1');
-  await fencing(scene);
-}
 
 /** The primary dies with WAL that the standby has not received. Without that, it could rejoin without a rewind. */
 async function divergeAndCutPower(scene: Scene): Promise<void> {
@@ -63,37 +49,33 @@ async function interrupt(scene: Scene, choices: Choices, node: string, program: 
 
 const longAbsence = fromTable('long absence of the replica');
 
-const kinds: readonly Kind[] = [
-  { name: 'postmaster killed', weight: 3, inject: fromTable('process killed') },
-  {
-    name: "standby's postmaster killed",
-    weight: 1,
-    needsRedundancy: true,
-    inject: onStandby(fromTable('process killed')),
-  },
+/** No standby has the waiting commits, so none of them may succeed. */
+async function endWaits(scene: Scene, statement: string): Promise<void> {
+  const { cluster, active } = scene;
+  await stallReplication(scene, 5432);
+  await sleep(1000);
+  await cluster.trySh(active, `timeout 2 ${statement}`);
+  await losePrimary(scene);
+}
+
+const waitEnders = {
+  'waiting sessions terminated': `runuser -u postgres -- psql -c "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'"`,
+  'fast shutdown while commits wait': `sh -c 'kill -INT $(head -n 1 /var/lib/postgresql/15/main/postmaster.pid); sleep 1'`,
+};
+
+export const postgresqlFaults: readonly Kind[] = [
   {
     name: 'one backend killed',
     weight: 2,
     inject: ({ cluster, active }) =>
       cluster.trySh(active, `runuser -u postgres -- psql -c "COPY (SELECT) TO PROGRAM 'kill -KILL \\$PPID'"`),
   },
-  { name: 'primary frozen', weight: 2, inject: fromTable('frozen') },
-  { name: 'standby frozen', weight: 1, needsRedundancy: true, inject: onStandby(fromTable('frozen')) },
-  { name: "primary's machine frozen", weight: 1, needsRedundancy: true, inject: freezeMachine },
-  { name: 'split brain', weight: 2, needsRedundancy: true, inject: splitBrain },
-  { name: "primary's power cut", weight: 3, inject: cutPower },
-  { name: "standby's power cut", weight: 2, inject: onStandby(cutPower) },
-  { name: 'both lose power, the primary first', weight: 2, inject: cutBoth },
-  { name: 'both lose power, the standby first', weight: 2, inject: onStandby(cutBoth) },
-  { name: 'move', weight: 3, inject: fromTable('move') },
-  { name: 'node standby', weight: 2, inject: fromTable('standby') },
-  { name: 'long absence', weight: 1, needsRedundancy: true, inject: longAbsence },
-  {
-    name: 'replication breaks, then a power cut',
+  ...Object.entries(waitEnders).map(([name, statement]): Kind => ({
+    name: `${name}, then a power cut`,
     weight: 1,
     needsRedundancy: true,
-    inject: fromTable('replication breaks, then a power cut'),
-  },
+    inject: (scene) => endWaits(scene, statement),
+  })),
   {
     name: 'power cut during a rewind',
     weight: 4,
@@ -109,9 +91,6 @@ const kinds: readonly Kind[] = [
       longAbsence(scene).then(() => interrupt(scene, choices, scene.standby, 'pg_basebackup')),
   },
   ...diskFaults,
+  ...standbyFaults,
   ...administration.map((action) => ({ ...action, weight: 1, needsRedundancy: true as const })),
 ];
-
-export const postgresqlSoak: Soak = { setup: () => postgresql, kinds };
-
-export const standbysSoak: Soak = { setup: () => postgresqlStandbys, kinds: [...kinds, ...standbyFaults] };

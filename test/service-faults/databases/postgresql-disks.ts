@@ -1,34 +1,16 @@
-/** What a hypervisor or an administrator does to the disks of the PostgreSQL pair: snapshots, older disks and missing mounts. */
-import { sleep } from '../lab/command.ts';
-import type { Choices } from '../soak/random.ts';
-import { sql } from './administration.ts';
-import type { Scene } from './faults.ts';
-import { cutPower, type Kind, onStandby } from './soak.ts';
-import { holdsWithin } from './wait.ts';
+/** What a hypervisor or an administrator does to the disks of PostgreSQL: snapshots, older disks and missing mounts. */
+import { sleep } from '../../lab/command.ts';
+import type { Choices } from '../../soak/random.ts';
+import { sql } from './postgresql-administration.ts';
+import type { Scene } from '../faults.ts';
+import { cutPower, type Kind, onStandby } from '../soak.ts';
+import { holdsWithin } from '../wait.ts';
+import { coldStart, earlyUnit } from './steps.ts';
 
 const [dataDisk, agentState] = ['/var/lib/postgresql', '/var/lib/pgsql'];
 const data = `${dataDisk}/15/main`;
 /** By then, a node has been fenced, has booted, and has looked at its disks. */
 const bootMs = 180_000;
-
-/** Installs a unit that runs after the data disk is mounted, and before any service. */
-const earlyUnit = (
-  name: string,
-  script: string,
-  after = 'data.service',
-): string => `cat >/etc/systemd/system/${name}.service <<'END'
-[Unit]
-DefaultDependencies=no
-After=${after}
-Before=sysinit.target
-[Service]
-Type=oneshot
-RemainAfterExit=yes
-ExecStart=sh -ec '${script}'
-[Install]
-WantedBy=sysinit.target
-END
-systemctl enable ${name}; sync`;
 
 /** With the control file from before the copy and the WAL from after it, recovery repairs the rest. Files may vanish meanwhile. */
 const takeSnapshot = `rm -rf /snapshot; mkdir -p /snapshot/var/lib; cp -a ${data}/global/pg_control /snapshot
@@ -56,10 +38,6 @@ async function prepareRollback(scene: Scene, choices: Choices, directories?: rea
 async function rollBack(scene: Scene, choices: Choices): Promise<void> {
   await prepareRollback(scene, choices);
   await cutPower(scene);
-}
-
-async function coldStart({ cluster: { lab, nodes } }: Scene): Promise<void> {
-  for (const state of ['off', 'on'] as const) await Promise.all(nodes.map((node) => lab.power.turn(state, node)));
 }
 
 async function rollBackInColdStart(scene: Scene, choices: Choices): Promise<void> {

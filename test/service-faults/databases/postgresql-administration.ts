@@ -1,7 +1,7 @@
-/** What a database administrator does to the PostgreSQL pair during the soak. The changes stay, so later faults meet them. */
-import type { Choices } from '../soak/random.ts';
-import type { Scene } from './faults.ts';
-import { holdsWithin } from './wait.ts';
+/** What a database administrator does to PostgreSQL. The changes stay, so later faults meet them. */
+import type { Choices } from '../../soak/random.ts';
+import type { Scene } from '../faults.ts';
+import { holdsWithin } from '../wait.ts';
 
 interface Action {
   readonly name: string;

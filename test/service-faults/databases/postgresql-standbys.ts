@@ -1,7 +1,7 @@
 /** The faults that need two PostgreSQL standbys, of which one is synchronous. */
-import { sql } from './administration.ts';
-import type { Scene } from './faults.ts';
-import { cutPower, fromTable, type Kind, restorePower } from './soak.ts';
+import { sql } from './postgresql-administration.ts';
+import type { Scene } from '../faults.ts';
+import { cutPower, fromTable, type Kind, restorePower } from '../soak.ts';
 
 /** Fails unless the primary has both kinds of standby. */
 async function standbysOf(scene: Scene): Promise<{ readonly sync: string; readonly async: string }> {
@@ -56,7 +56,8 @@ const faults: Readonly<Record<string, Kind['inject']>> = {
 
 export const standbyFaults: readonly Kind[] = Object.entries(faults).map(([name, inject]) => ({
   name,
-  weight: 4,
+  weight: 2,
+  nodesMin: 3,
   needsRedundancy: true,
   inject,
 }));

@@ -1,0 +1,25 @@
+/** Short fixed cases of the database suite. CI runs the first, the gate all of them, and the search random ones. */
+import { expect, test } from 'vitest';
+import { databaseCase, deployments } from '../service-faults/databases/suite.ts';
+import { runFaults } from '../service-faults/trial.ts';
+import { buildDebianPackage } from '../support/build.ts';
+import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
+import { notHere } from './cluster.ts';
+
+const cases = [{ name: 'redis-pair', settings: /^$/u, faults: ['CONFIG REWRITE, then a switchover'] }];
+
+for (const [index, { name, settings, faults: names }] of cases.entries()) {
+  const deployment = deployments.find((one) => one.name === name);
+  if (deployment === undefined) throw new Error(`the database suite has no deployment named ${name}`);
+  const { setup, faults } = databaseCase(deployment, 1, { settings });
+  const unmet = needs('/lib/systemd/systemd', 'ipmi_sim', 'fence_ipmilan', ...setup.needs).unmet;
+  const options = { ...skipIf(index === 0 ? undefined : tooSlow, notHere, unmet), timeout: 1_800_000 };
+
+  test(`${name} follows the rules: ${names.join('; ')}`, options, async () => {
+    const selected = faults.filter((fault) => names.includes(fault.name));
+    expect(selected).toHaveLength(names.length);
+    for await (const { fault, violations, notes } of runFaults(setup, selected, await buildDebianPackage()))
+      expect.soft(violations, [fault, ...notes].join('; ')).toEqual({});
+  });
+}
