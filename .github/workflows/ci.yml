@@ -24,7 +24,7 @@ jobs:
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
           && '[".ci/run"]'
           || '[".ci/gate netns", ".ci/gate faults",
-          ".ci/gate static simulations seeds oracle differential planted-bugs bare manual tests", ".ci/search --minutes 240"]') }}
+          ".ci/gate ci simulations seeds oracle differential planted-bugs tests", ".ci/search --minutes 240"]') }}
     container:
       image: node:26-bookworm
       # The tests create namespaces, mounts and loop devices. Overlay mounts cannot be stacked on the container's root.

@@ -4,6 +4,7 @@ import { hash } from 'node:crypto';
 import { matchesGlob } from 'node:path';
 import type { Part } from './parts.ts';
 import { resultsFile } from './results.ts';
+import { searchFile } from './search-results.ts';
 
 export interface Tree {
   /** The mode and the object ID of each file, by path. */
@@ -50,12 +51,16 @@ export function inputsOf({ inputs }: Pick<Part, 'inputs'>, tree: Tree): readonly
   const pages = [...selected]
     .flatMap((file) => tree.pagesNamed.get(file) ?? [])
     .flatMap((page) => matching(tree, page));
-  selected.delete(resultsFile);
+  for (const record of [resultsFile, searchFile]) selected.delete(record);
   return [...selected.union(new Set(pages))].toSorted();
 }
 
 export const hashOf = (part: Part, tree: Tree): string =>
   hash(
     'sha256',
-    [part.command, ...inputsOf(part, tree).map((path) => `${tree.files.get(path)} ${path}`)].join('\0'),
+    [
+      part.command,
+      JSON.stringify(part.selection),
+      ...inputsOf(part, tree).map((path) => `${tree.files.get(path)} ${path}`),
+    ].join('\0'),
   ).slice(0, 16);

@@ -1,9 +1,8 @@
 /** The parts of the gate, and the files that each one's result depends on. */
-import { globSync } from 'node:fs';
 import { basename } from 'node:path';
-import { gatedFaults, setups } from '../service-faults/table.ts';
-import { root } from '../support/repository.ts';
+import { faultsIn, setups } from '../service-faults/table.ts';
 import { layers } from '../tidy/layers.ts';
+import { netnsFiles, rowOf, tiersOf } from '../tiers/selection.ts';
 
 /**
  * A `light` part mostly waits, and a `heavy` one boots guest kernels or starts many programs. One that runs `alone` cannot
@@ -17,72 +16,25 @@ export interface Part {
   readonly command: string;
   /** Glob patterns of the files that it reads. The last pattern that matches decides, and `!` excludes. */
   readonly inputs: readonly string[];
+  /** What the table of tiers selects for it. The whole table is no input, because every new test would then repeat all parts. */
+  readonly selection?: unknown;
+  /** The step of `.ci/run` that it is. The gate accepts that step's result for the same inputs. */
+  readonly ciStep?: string;
 }
 
-/** The CPU time of all parts: two hours of two cores, which cannot be more than 80% busy without timeouts in the tests. */
-export const budgetSeconds = 2 * 3600 * 2 * 0.8;
+/** The CPU time of the parts that CI does not run: four hours of two cores, which cannot be more than 80% busy without timeouts in the tests. */
+export const budgetSeconds = 4 * 3600 * 2 * 0.8;
 
 export const mixedSeeds = 120;
 
-/** The files of `test/netns` that do not fit into the budget, so that only the search runs them. */
-export const searchedFiles: readonly string[] = [
-  'agents',
-  'ansible',
-  'arm64',
-  'booth',
-  'bundles',
-  'cluster-file-system',
-  'console',
-  'console-service',
-  'debian-13',
-  'examples-bgp',
-  'examples-containers',
-  'examples-lvs-pair',
-  'examples-remote',
-  'examples-replication',
-  'examples-storage',
-  'examples-virtual-machines',
-  'examples-web',
-  'fast-failover',
-  'first-cluster',
-  'guests',
-  'import-keepalived',
-  'incidents',
-  'ipvs',
-  'jobs',
-  'keepalived-differential',
-  'keepalived-parity',
-  'lifecycle',
-  'minimal-root',
-  'pacemaker-parity',
-  'paf',
-  'patching',
-  'patching-rounds',
-  'pcs',
-  'postgresql-setup',
-  'remote-nodes',
-  'replicated-data',
-  'rpm',
-  'scsi-fencing',
-  'self-fencing',
-  'service-versions',
-  'shared-volume-group',
-  'shell',
-  'starvation',
-  'takeover',
-  'takeover-keepalived',
-  'takeover-keepalived-ipvs',
-  'takeover-systemd',
-  'upgrade-redis',
-  'upgrade-services',
-  'upgrade-volume',
-  'volume-aborted-resync',
-  'volume-stand-ins',
-  'weak-points',
-];
-
 const everything = ['**'];
-const tooling = ['package.json', 'package-lock.json', 'vitest.config.ts', 'test/support/**'];
+const tooling = [
+  'package.json',
+  'package-lock.json',
+  'vitest.config.ts',
+  'test/{support,tiers}/**',
+  '!test/tiers/table.ts',
+];
 
 function withDependencies(name: string): ReadonlySet<string> {
   const reached = new Set([name]);
@@ -102,27 +54,21 @@ const codeOf = (name: string, ...more: readonly string[]): readonly string[] => 
 ];
 
 /** For parts that run the programs: all but the manual and the other tests. `inputs.ts` adds the pages that a test follows. */
-const programsAnd = (testFile: string): readonly string[] => [
+const programsAnd = (...testFiles: readonly string[]): readonly string[] => [
   ...tooling,
   'rolldown.config.ts',
   '.ci/packages',
-  '{packages,packaging,examples,test/lab,test/netns,test/service-faults,test/soak}/**',
+  '{packages,packaging,examples,test/lab,test/mistakes,test/netns,test/service-faults,test/soak}/**',
   '!packages/*/{test,contract}/**',
   '!packages/simulator/**',
   '!{packages/**/*.md,**/*.test.ts}',
-  testFile,
+  ...testFiles,
 ];
 
 const simulator = codeOf('simulator');
 const engine = codeOf('simulator', 'packages/pe/test/**', 'test/{oracle,differential}/**');
 
 const computing: readonly Part[] = [
-  {
-    name: 'static',
-    kind: 'busy',
-    command: 'npm run types && npm run lint && npm run format:check',
-    inputs: everything,
-  },
   { name: 'seeds-plain', kind: 'busy', command: 'npm run sim -- --seeds 200', inputs: simulator },
   { name: 'seeds-mixed', kind: 'busy', command: `npm run sim -- --mixed --seeds ${mixedSeeds}`, inputs: simulator },
   { name: 'seeds-careless', kind: 'busy', command: 'npm run sim -- --careless --seeds 40', inputs: simulator },
@@ -148,20 +94,35 @@ const sources = [
   '!{packages/**/*.md,test/{gate,netns,tidy,released}/**}',
 ];
 
-/** The tests that need no root. Those of `tidy` and `released` read the manual, so they are a part of their own. */
+const ciStep = (step: string, kind: Kind, inputs: readonly string[]): Part => ({
+  name: `ci-${step}`,
+  kind,
+  command: `.ci/run ${step}`,
+  inputs: [...inputs, '.ci/run', 'test/tiers/table.ts'],
+  ciStep: step,
+});
+
+/** Together, these run every test of the tiers `quick` and `ci`. */
+const ciSteps = (): readonly Part[] => [
+  ciStep('static', 'busy', everything),
+  ciStep('bare', 'alone', everything),
+  ciStep('tests', 'alone', everything),
+  ciStep('simulation', 'heavy', sources),
+  ciStep('netns', 'alone', programsAnd(...netnsFiles().filter((file) => tiersOf(file).includes('ci')))),
+];
+
+/** The tests of the tier `gate` that need no root. */
 const testing: readonly Part[] = [
   {
-    name: 'bare',
-    kind: 'alone',
-    command: ".ci/bare sh -c 'npm install && npm run demo && npm test'",
-    inputs: everything,
+    name: 'simulations',
+    kind: 'heavy',
+    command: 'TEST_TIER=gate npm run test:all -- --mode=background',
+    inputs: sources,
   },
-  { name: 'manual', kind: 'heavy', command: 'npx vitest run --project tidy --project released', inputs: everything },
-  { name: 'simulations', kind: 'heavy', command: 'npm run test:all -- --mode=background', inputs: sources },
   {
     name: 'tests',
     kind: 'alone',
-    command: "npm run test:all -- --mode=remaining --exclude 'test/{tidy,released}/**'",
+    command: 'TEST_TIER=gate npm run test:all -- --mode=remaining',
     inputs: [...sources, 'packaging/**', 'rolldown.config.ts'],
   },
 ];
@@ -184,23 +145,32 @@ export const onPlatform = (platform: string, examples: string): readonly Part[] 
 
 const faultsFile = 'test/netns/service-faults.test.ts';
 
-/** `heavyFiles` are the test files that use all CPUs or boot a guest kernel. */
-export function gateParts(heavyFiles: readonly string[]): readonly Part[] {
-  const daemons = globSync('test/netns/*.test.ts', { cwd: root })
-    .toSorted()
-    .flatMap((file): readonly Part[] => {
-      const name = basename(file, '.test.ts');
-      if (file === faultsFile || searchedFiles.includes(name)) return [];
-      const kind = heavyFiles.includes(file) ? 'heavy' : 'light';
-      return [{ name: `netns-${name}`, kind, command: `npm run netns -- ${file}`, inputs: programsAnd(file) }];
-    });
+/** One part for each file of `test/netns` that has tests of the tier. */
+export const netnsParts = (tier: 'gate' | 'search'): readonly Part[] =>
+  netnsFiles()
+    .filter((file) => file !== faultsFile && tiersOf(file).includes(tier))
+    .map((file) => ({
+      name: `netns-${basename(file, '.test.ts')}`,
+      kind: rowOf(file).weight ?? 'light',
+      command: `TEST_TIER=${tier} npm run netns -- ${file}`,
+      inputs: programsAnd(file),
+      selection: rowOf(file),
+    }));
+
+export function gateParts(): readonly Part[] {
   const faults = setups
-    .filter((setup) => gatedFaults(setup).length > 0)
-    .map(({ name }): Part => ({
+    .map((setup) => [setup.name, faultsIn('gate', setup).map(({ name }) => name)] as const)
+    .filter(([, selection]) => selection.length > 0)
+    .map(([name, selection]): Part => ({
       name: `faults-${name}`,
       kind: 'light',
-      command: `npm run netns -- ${faultsFile} -t 'table: .?${name}.? .*every'`,
+      command: `TEST_TIER=gate npm run netns -- ${faultsFile} -t 'table: .?${name}.? .*every'`,
       inputs: programsAnd(faultsFile),
+      selection,
     }));
-  return [...computing, ...testing, ...daemons, ...faults];
+  return [...ciSteps(), ...computing, ...testing, ...netnsParts('gate'), ...faults];
 }
+
+/** The names of the parts that count toward the budget. */
+export const budgetedParts = (parts: readonly Part[]): readonly string[] =>
+  parts.filter((part) => part.ciStep === undefined).map(({ name }) => name);

@@ -9,7 +9,8 @@ export interface Attempt {
   readonly inputs: string;
   readonly hasPassed: boolean;
   readonly seconds: number;
-  readonly cpuSeconds: number;
+  /** Absent for a result of `.ci/run`, which does not measure it. */
+  readonly cpuSeconds?: number;
 }
 
 export interface Result extends Attempt {
@@ -23,11 +24,10 @@ export const readResults = (checkout: string): Results =>
   JSON.parse(readFileSync(join(checkout, resultsFile), 'utf8')) as Results;
 
 /** Writes one line for each part, so that Git can merge the results of two machines. */
-export function writeResults(checkout: string, results: Results): void {
+export function writeByPart(path: string, results: Readonly<Record<string, object>>): void {
   const lines = Object.keys(results)
     .toSorted()
     .map((name) => `  ${JSON.stringify(name)}: ${JSON.stringify(results[name])}`);
-  const path = join(checkout, resultsFile);
   writeFileSync(`${path}.new`, `{\n${lines.join(',\n')}\n}\n`, { flush: true });
   renameSync(`${path}.new`, path);
 }

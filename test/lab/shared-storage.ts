@@ -7,7 +7,6 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { needs } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { Lab, type LabOptions } from './cluster.ts';
 import { run, until } from './command.ts';
 import { KernelMachine } from './kernel-machine.ts';
@@ -24,7 +23,7 @@ const needed = [
 
 /** The reason to skip a test that also needs these programs, or undefined if it can run. */
 export function whyNoStorage(...programs: readonly string[]): string | undefined {
-  return tooSlow ?? needs(...needed, ...programs).unmet;
+  return needs(...needed, ...programs).unmet;
 }
 
 export const diskUsers = ['n1', 'n2'];

@@ -3,8 +3,6 @@ import type { QuorumPolicy } from '@systole/kernel';
 import { describe, expect, test } from 'vitest';
 import { rankingAfter } from '../../packages/crm/src/replication/ranking.ts';
 import { noGeneration } from '../../packages/messaging/src/context/generation.ts';
-import { skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { Cluster, type Rules } from './cluster.ts';
 import { rulesFor } from './rules.ts';
 import { search } from './search.ts';
@@ -84,7 +82,7 @@ describe('the search finds the fault', { timeout: 1_800_000 }, () => {
     expect(afterRestore(trio, disk)).toBeUndefined();
   });
 
-  test('if the device counts a learner', skipIf(tooSlow), () => {
+  test('if the device counts a learner', () => {
     const broken = deciding(rooms, (input) => ({ ...rooms.policy.decide(input), learners: [] }));
     expect(search(broken, { nodes: 4, depth: 4, mishaps: 1 }).violation).toContain('an acknowledged change was lost');
   });

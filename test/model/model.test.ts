@@ -1,13 +1,12 @@
 /** Searches every short history of small clusters. */
 import { describe, expect, test } from 'vitest';
-import { isFullRun } from '../support/tier.ts';
 import { rulesFor } from './rules.ts';
 import { search } from './search.ts';
 
-describe(
-  'one partition acts, acknowledged changes survive, and a join never costs quorum',
+describe.for(['short', 'longer'] as const)(
+  'in %s histories, one partition acts, acknowledged changes survive, and a join never costs quorum',
   { timeout: 1_800_000 },
-  () => {
+  (length) => {
     test.for([
       [2, 'two-node mode', 5, 6, 2],
       [2, 'a device', 4, 6, 2],
@@ -18,7 +17,7 @@ describe(
       [3, 'a device', 3, 4, 1],
       [5, 'a device', 2, 3, 1],
     ] as const)('%i nodes with %s', async ([nodes, quorum, quickDepth, depth, mishaps], { annotate }) => {
-      const bounds = isFullRun ? { nodes, depth, mishaps } : { nodes, depth: quickDepth, mishaps: 1 };
+      const bounds = length === 'longer' ? { nodes, depth, mishaps } : { nodes, depth: quickDepth, mishaps: 1 };
       const { states, violation } = search(rulesFor(nodes, quorum), bounds);
       await annotate(`${states} states`);
       expect(violation).toBeUndefined();

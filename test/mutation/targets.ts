@@ -4,8 +4,8 @@
  */
 import { globSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { slow } from '../../vitest.config.ts';
 import { root } from '../support/repository.ts';
+import { tiersOf } from '../tiers/selection.ts';
 
 export interface Target {
   readonly name: string;
@@ -81,4 +81,5 @@ const expand = (patterns: readonly string[], exclude: readonly string[]): readon
 export const filesOf = ({ files }: Target): readonly string[] =>
   expand(files, Object.values(exceptions).flat()).filter((file) => statSync(join(root, file)).isFile());
 
-export const testsOf = ({ tests }: Target): readonly string[] => expand(tests, slow);
+export const testsOf = ({ tests }: Target): readonly string[] =>
+  expand(tests, []).filter((file) => tiersOf(file).includes('quick'));

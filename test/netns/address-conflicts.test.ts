@@ -1,7 +1,6 @@
 /** A firewall makes one node deaf. Its kernel still answers ARP, but the address must end up on a node that can serve. */
 import { describe, expect, test } from 'vitest';
 import { skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const addresses = { four: '10.77.0.100', six: 'fd77::100' };
@@ -18,7 +17,7 @@ add chain inet deaf input { type filter hook input priority 0; policy drop; }
 add rule inet deaf input iif lo accept`.replaceAll('\n', '; ');
 const patiently = { timeout: 60_000, interval: 200 };
 
-describe('an address that allows duplicates', skipIf(tooSlow, notHere), () => {
+describe('an address that allows duplicates', skipIf(notHere), () => {
   test.for([
     ['a pair', ['n1', 'n2'], { two_node: true }],
     ['three nodes', ['n1', 'n2', 'n3'], {}],

@@ -8,7 +8,6 @@ import { startGuest } from '../lab/guest/guest.ts';
 import { Network } from '../lab/network.ts';
 import { machineFolder, SystemdMachine } from '../lab/systemd-machine.ts';
 import { skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const networkdFile = '/etc/systemd/network/eth1.network';
@@ -55,7 +54,7 @@ const managers: readonly Manager[] = [
   },
 ];
 
-describe('a floating address', skipIf(tooSlow, notHere), () => {
+describe('a floating address', skipIf(notHere), () => {
   test('moves on a bond, a VLAN and a bridge', { timeout: 600_000 }, async () => {
     await using guest = startGuest(['test/netns/guest/link-types.ts'], { seconds: 580 });
     if ((await guest.ended) !== 0) throw new Error(guest.text());

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const configuration = `
@@ -13,7 +12,7 @@ primitive web ocf:local:gated params folder=FOLDER level=1 op monitor interval=1
 location home web resource-discovery=exclusive inf: n1
 `;
 
-describe('an updated agent', skipIf(notHere, tooSlow), () => {
+describe('an updated agent', skipIf(notHere), () => {
   test('restarts nothing, has its new metadata used, and recovers in place from a failed reload', async () => {
     const agents = await mkdtemp(join(tmpdir(), 'systole-agents-'));
     onTestFinished(() => rm(agents, { recursive: true }));

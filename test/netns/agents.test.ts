@@ -9,7 +9,6 @@ import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { needs, skipIf } from '../support/needs.ts';
 import { root, shared, sharedMissing } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 
 // Agents spend most of their time waiting for daemons and addresses.
 vi.setConfig({ maxConcurrency: 4 });
@@ -159,7 +158,7 @@ const runsLeftOut: readonly (readonly [names: RegExp, why: string])[] = [
   [/-(fio|logd|smartmontools|virtualdomain|zabbix-agent|zabbixserver|varnish)$/, 'depends on what else is installed'],
 ];
 
-describe("third-party agents under Systole's executor", skipIf(tooSlow, why), () => {
+describe("third-party agents under Systole's executor", skipIf(why), () => {
   for (const [agent, program] of groups) {
     const ids = scripted.filter((one) => one.agent === `ocf:heartbeat:${agent}`).map(({ id }) => id);
     test(

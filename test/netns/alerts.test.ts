@@ -8,7 +8,6 @@ import type { Lab } from '../lab/cluster.ts';
 import { sleep } from '../lab/command.ts';
 import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster, web } from './cluster.ts';
 
 const samples = '/usr/share/pacemaker/alerts';
@@ -37,7 +36,7 @@ alert smtp ${samples}/alert_smtp.sh.sample attributes email_sender=cluster@examp
 alert snmp ${samples}/alert_snmp.sh.sample attributes trap_binary=/usr/local/sbin/snmptrap trap_snmp_persistent_dir=/run/told meta timestamp-format="%Y-%m-%d,%H:%M:%S.%01N" to 192.0.2.1
 `;
 
-describe('Pacemaker’s sample agents', skipIf(tooSlow, noSamples), () => {
+describe('Pacemaker’s sample agents', skipIf(noSamples), () => {
   test('report a failure, a lost node and its fencing', async () => {
     await using cluster = await openCluster(alerts, { prepare: programs });
     const { lab } = cluster;

@@ -9,11 +9,10 @@ import { machineFolder, SystemdMachine } from '../lab/systemd-machine.ts';
 import { buildDebianPackage, buildReleased, withoutRelease } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere, startProbe } from './cluster.ts';
 
 const missing = needs('/lib/systemd/systemd', '/usr/bin/ansible-playbook', '/usr/lib/python3/dist-packages/apt').unmet;
-const reason = tooSlow ?? notHere ?? missing ?? (await withoutRelease());
+const reason = notHere ?? missing ?? (await withoutRelease());
 
 const nodes = ['n1', 'n2', 'n3'];
 const machines = [...nodes, 'n4'];

@@ -3,7 +3,6 @@ import { expect, test } from 'vitest';
 import { openInstalledMachines } from '../lab/installed-machines.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const cases = [
@@ -16,7 +15,7 @@ const cases = [
 
 test(
   'the sandbox follows the paths in arbiter.yaml',
-  { ...skipIf(tooSlow, notHere, needs('/lib/systemd/systemd').unmet), timeout: 300_000 },
+  { ...skipIf(notHere, needs('/lib/systemd/systemd').unmet), timeout: 300_000 },
   async () => {
     await using machines = await openInstalledMachines(await buildDebianPackage(), ['n1'], { usesApt: true });
     await machines.sh('n1', `systole cluster init --name web --address ${machines.lab.address('n1')}`);

@@ -3,7 +3,6 @@ import { startArbiter } from '../lab/arbiter.ts';
 import { sleep, until } from '../lab/command.ts';
 import { Machine } from '../lab/namespaces.ts';
 import { skipIf } from '../support/needs.ts';
-import { isFullRun, tooSlow } from '../support/tier.ts';
 import { type ClusterOptions, notHere, openCluster, type TestCluster } from './cluster.ts';
 
 const service = `
@@ -30,11 +29,9 @@ describe('two nodes and an arbiter on a third site', skipIf(notHere), () => {
     try {
       const { lab } = cluster;
       const add = ['quorum', 'device', 'add', 'arbiter', '10.77.0.240'];
-      if (isFullRun) {
-        const unreachable = await lab.trySystole('n1', add.with(4, '10.77.0.240:5999'));
-        expect(unreachable.stderr).toContain('the arbiter has not voted');
-        expect(await lab.systole('n2', 'quorum', 'device', 'remove')).toContain('one is enough with two_node');
-      }
+      const unreachable = await lab.trySystole('n1', add.with(4, '10.77.0.240:5999'));
+      expect(unreachable.stderr).toContain('the arbiter has not voted');
+      expect(await lab.systole('n2', 'quorum', 'device', 'remove')).toContain('one is enough with two_node');
 
       expect(await lab.systole('n1', ...add)).toContain('3 of 3 votes, 2 needed');
       expect(await lab.systole('n2', 'quorum', 'device', 'remove')).toContain('one is enough with two_node');
@@ -79,72 +76,63 @@ describe('two nodes and an arbiter on a third site', skipIf(notHere), () => {
     }
   });
 
-  test(
-    'fail over while the name of the arbiter does not resolve, also after a restart of the survivor',
-    skipIf(tooSlow),
-    async () => {
-      const arbiter = new Machine('arbiter');
-      // Each machine has its own hosts file. Its name server is on its own loopback interface, where none listens.
-      const prepare = [
-        'echo 10.77.0.240 arbiter.lab.test >/run/hosts && mount --bind /run/hosts /etc/hosts',
-        'echo nameserver 127.0.0.1 >/run/resolv.conf && mount --bind /run/resolv.conf /etc/resolv.conf &&',
-      ].join(' && ');
-      await using cluster = await openWith(arbiter, { prepare, quorum: { device: { arbiter: ['arbiter.lab.test'] } } });
-      try {
-        const { lab } = cluster;
-        const first = await cluster.runsOn('address');
-        const survivor = first === 'n1' ? 'n2' : 'n1';
-        await lab.machine(survivor).run('truncate', '--size=0', '/run/hosts');
-        await lab.signalDaemon(survivor, 'SIGTERM');
-        await lab.daemon(survivor).ended;
-        lab.restartDaemon(survivor);
-        await lab.settled([survivor, first]);
-        const warning = new RegExp(
-          `node ${survivor} cannot resolve arbiter.lab.test .*using its last address, 10.77.0.240`,
-        );
-        await lab.until('the other node shows the problem', async () =>
-          warning.test((await lab.trySystole(first, ['status'])).stdout),
-        );
+  test('fail over while the name of the arbiter does not resolve, also after a restart of the survivor', async () => {
+    const arbiter = new Machine('arbiter');
+    // Each machine has its own hosts file. Its name server is on its own loopback interface, where none listens.
+    const prepare = [
+      'echo 10.77.0.240 arbiter.lab.test >/run/hosts && mount --bind /run/hosts /etc/hosts',
+      'echo nameserver 127.0.0.1 >/run/resolv.conf && mount --bind /run/resolv.conf /etc/resolv.conf &&',
+    ].join(' && ');
+    await using cluster = await openWith(arbiter, { prepare, quorum: { device: { arbiter: ['arbiter.lab.test'] } } });
+    try {
+      const { lab } = cluster;
+      const first = await cluster.runsOn('address');
+      const survivor = first === 'n1' ? 'n2' : 'n1';
+      await lab.machine(survivor).run('truncate', '--size=0', '/run/hosts');
+      await lab.signalDaemon(survivor, 'SIGTERM');
+      await lab.daemon(survivor).ended;
+      lab.restartDaemon(survivor);
+      await lab.settled([survivor, first]);
+      const warning = new RegExp(
+        `node ${survivor} cannot resolve arbiter.lab.test .*using its last address, 10.77.0.240`,
+      );
+      await lab.until('the other node shows the problem', async () =>
+        warning.test((await lab.trySystole(first, ['status'])).stdout),
+      );
 
-        await lab.powerOff(first);
-        expect(await cluster.runsOn('address', survivor, first)).toBe(survivor);
-        expect(cluster.watch.overlaps()).toEqual([]);
-      } finally {
-        await arbiter.powerOff();
-      }
-    },
-  );
+      await lab.powerOff(first);
+      expect(await cluster.runsOn('address', survivor, first)).toBe(survivor);
+      expect(cluster.watch.overlaps()).toEqual([]);
+    } finally {
+      await arbiter.powerOff();
+    }
+  });
 
-  test(
-    'keep the changes of the node that had the vote last, even if the other has higher view numbers',
-    skipIf(tooSlow),
-    async () => {
-      const arbiter = new Machine('arbiter');
-      await using cluster = await openWith(arbiter);
-      try {
-        const { lab } = cluster;
-        const hasQuorum = (node: string): Promise<boolean> =>
-          lab.until(`${node} has quorum`, async () => (await lab.status(node))?.quorate === true, 30_000);
-        await lab.systole('n1', 'configure', 'property', 'fencing-enabled=false');
-        await lab.powerOff('n2');
-        for (let boots = 0; boots < 2; boots += 1) {
-          await lab.powerOff('n1');
-          await lab.boot('n1');
-          await hasQuorum('n1');
-        }
+  test('keep the changes of the node that had the vote last, even if the other has higher view numbers', async () => {
+    const arbiter = new Machine('arbiter');
+    await using cluster = await openWith(arbiter);
+    try {
+      const { lab } = cluster;
+      const hasQuorum = (node: string): Promise<boolean> =>
+        lab.until(`${node} has quorum`, async () => (await lab.status(node))?.quorate === true, 30_000);
+      await lab.systole('n1', 'configure', 'property', 'fencing-enabled=false');
+      await lab.powerOff('n2');
+      for (let boots = 0; boots < 2; boots += 1) {
         await lab.powerOff('n1');
-
-        await lab.boot('n2');
-        await hasQuorum('n2');
-        await lab.systole('n2', 'configure', 'property', 'batch-limit=7');
         await lab.boot('n1');
-        await lab.settled(['n1', 'n2']);
-
-        for (const node of ['n1', 'n2'])
-          expect(await lab.systole(node, 'configure', 'show')).toContain('batch-limit=7');
-      } finally {
-        await arbiter.powerOff();
+        await hasQuorum('n1');
       }
-    },
-  );
+      await lab.powerOff('n1');
+
+      await lab.boot('n2');
+      await hasQuorum('n2');
+      await lab.systole('n2', 'configure', 'property', 'batch-limit=7');
+      await lab.boot('n1');
+      await lab.settled(['n1', 'n2']);
+
+      for (const node of ['n1', 'n2']) expect(await lab.systole(node, 'configure', 'show')).toContain('batch-limit=7');
+    } finally {
+      await arbiter.powerOff();
+    }
+  });
 });

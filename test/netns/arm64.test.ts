@@ -7,7 +7,6 @@ import type { Lab } from '../lab/cluster.ts';
 import { run } from '../lab/command.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster, web } from './cluster.ts';
 
 /** Unpacks the package, and returns a directory with programs that run it in QEMU. */
@@ -28,7 +27,7 @@ async function emulatedPrograms({ folder }: Lab, debianPackage: string): Promise
   return programs;
 }
 
-describe('ARM64', skipIf(tooSlow, notHere), () => {
+describe('ARM64', skipIf(notHere), () => {
   test.for(['x86_64-linux-gnu-gcc', 'aarch64-linux-gnu-gcc'])('%s agrees with the native layouts', async (compiler) => {
     expect(await run([compiler, '-fsyntax-only', join(import.meta.dirname, 'native-layouts.c')])).toBe('');
   });

@@ -2,7 +2,6 @@
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const pingAgent = needs('/usr/lib/ocf/resource.d/pacemaker/ping');
@@ -20,7 +19,7 @@ location prefers-n1 web 50: n1
 location needs-gateway web rule -inf: not_defined pingd or pingd lt 1
 `;
 
-describe('dampening', skipIf(tooSlow, notHere, pingAgent.unmet), () => {
+describe('dampening', skipIf(notHere, pingAgent.unmet), () => {
   test('ignores short gaps, and publishes changes that last', { timeout: 300_000 }, async () => {
     const settings = { timing: { profile: 'wan' } };
     await using cluster = await openCluster(configuration, { nodes, quorum: { two_node: true }, settings });

@@ -12,7 +12,6 @@ import { until } from '../lab/command.ts';
 import { KernelMachine } from '../lab/kernel-machine.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster, type TestCluster } from './cluster.ts';
 
 const reason = notHere ?? needs('/usr/sbin/boothd', '/usr/bin/linux.uml', '/usr/bin/socat').unmet;
@@ -141,7 +140,7 @@ class Booths {
 
 test(
   'booth moves a ticket between two clusters, and the dependent service runs at only one',
-  skipIf(tooSlow, reason),
+  skipIf(reason),
   async () => {
     const settings = { api: { socket: '/run/systole/systole.sock', group: 'haclient' } };
     await using berlin = await openCluster(service, { nodes: ['berlin'], settings });

@@ -4,7 +4,6 @@ import type { Lab } from '../lab/cluster.ts';
 import { example } from '../lab/example.ts';
 import { type Image, nginxImage as web, Podman } from '../lab/podman.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 
 const agents = '/usr/lib/ocf/resource.d/heartbeat';
@@ -60,37 +59,33 @@ const containers = (lab: Lab, host: string): Promise<string> => lab.machine(host
 const otherThan = (node: string): string => (node === 'n1' ? 'n2' : 'n1');
 
 describe('a bundle', skipIf(missing), () => {
-  test(
-    'is not said to survive while no other node has its image and room for the executor',
-    skipIf(tooSlow),
-    async () => {
-      await using podman = await Podman.with({ web });
-      const text = `primitive power stonith:fence_netns params socket=POWER
+  test('is not said to survive while no other node has its image and room for the executor', async () => {
+    await using podman = await Podman.with({ web });
+    const text = `primitive power stonith:fence_netns params socket=POWER
 primitive idle ocf:systole:dummy
 bundle app podman image=localhost/web primitive idle
 location home app 100: n1
 property fencing-enabled=true systole-bundles=true`;
-      await using cluster = await openCluster(text, {
-        prepare: podman.prepare,
-        beforeDaemons: async (lab) => {
-          await lab.machine('n2').run('podman', 'tag', 'localhost/web', 'localhost/other');
-          await lab.machine('n2').run('podman', 'untag', 'localhost/web', 'localhost/web');
-          const state = `${lab.folder}/n3/state`;
-          await lab.machine('n3').run('sh', '-c', `mkdir -p ${state} && mount -t tmpfs -o size=60m tmpfs ${state}`);
-        },
-      });
-      const { lab } = cluster;
-      const status = async (): Promise<string> => (await lab.trySystole('n1', ['status'])).stdout;
-      const poll = { timeout: 40_000, interval: 1000 };
-      await cluster.runsOn('app-0');
-      await expect
-        .poll(status, poll)
-        .toMatch(/Would not survive the loss of n1.*n2 does not have the image localhost\/web; n3 has no room/);
+    await using cluster = await openCluster(text, {
+      prepare: podman.prepare,
+      beforeDaemons: async (lab) => {
+        await lab.machine('n2').run('podman', 'tag', 'localhost/web', 'localhost/other');
+        await lab.machine('n2').run('podman', 'untag', 'localhost/web', 'localhost/web');
+        const state = `${lab.folder}/n3/state`;
+        await lab.machine('n3').run('sh', '-c', `mkdir -p ${state} && mount -t tmpfs -o size=60m tmpfs ${state}`);
+      },
+    });
+    const { lab } = cluster;
+    const status = async (): Promise<string> => (await lab.trySystole('n1', ['status'])).stdout;
+    const poll = { timeout: 40_000, interval: 1000 };
+    await cluster.runsOn('app-0');
+    await expect
+      .poll(status, poll)
+      .toMatch(/Would not survive the loss of n1.*n2 does not have the image localhost\/web; n3 has no room/);
 
-      await lab.machine('n2').run('podman', 'tag', 'localhost/other', 'localhost/web');
-      await expect.poll(status, poll).toContain('Survives the loss of any one node');
-    },
-  );
+    await lab.machine('n2').run('podman', 'tag', 'localhost/other', 'localhost/web');
+    await expect.poll(status, poll).toContain('Survives the loss of any one node');
+  });
 
   test('restarts its web server in the container, and starts its replica elsewhere after the host is fenced', async () => {
     await using podman = await Podman.with({ web });
@@ -122,7 +117,7 @@ property fencing-enabled=true systole-bundles=true`;
 
   test(
     'moves a replica whose service fails on its host, and reports a spare host that could not start it',
-    { ...skipIf(tooSlow), timeout: 400_000 },
+    { timeout: 400_000 },
     async () => {
       await using podman = await Podman.with({ web });
       const text = await example('bundle/web.crm', {
@@ -154,7 +149,7 @@ property fencing-enabled=true systole-bundles=true`;
     },
   );
 
-  test('keeps its service when the executor and the daemon crash, and stops gracefully', skipIf(tooSlow), async () => {
+  test('keeps its service when the executor and the daemon crash, and stops gracefully', async () => {
     await using podman = await Podman.with({ web, bare: { without: ['sh'] } });
     const text = await example('bundle/web.crm', {
       '/srv/www': '/usr/share/nginx/html',
@@ -191,7 +186,7 @@ property fencing-enabled=true systole-bundles=true`;
     expect((await lab.trySystole('n1', ['status'])).stdout).toContain('it needs /bin/sh');
   });
 
-  test("promotes another Redis when the primary's host dies, and on request", skipIf(tooSlow), async () => {
+  test("promotes another Redis when the primary's host dies, and on request", async () => {
     await using podman = await Podman.with({ redis });
     await using cluster = await openCluster(store, { prepare: podman.prepare });
     const { lab } = cluster;

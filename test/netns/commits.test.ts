@@ -6,7 +6,6 @@ import { expect, test } from 'vitest';
 import type { Lab, NodeStatus } from '../lab/cluster.ts';
 import { sleep, until } from '../lab/command.ts';
 import { skipIf } from '../support/needs.ts';
-import { isFullRun } from '../support/tier.ts';
 import { notHere, openCluster, web } from './cluster.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
@@ -31,15 +30,12 @@ interface Trial {
 }
 
 /** Every fault on every kind of victim. `SYSTOLE_TRIALS=N` adds trials with different timing. */
-const trials: readonly Trial[] = Array.from(
-  { length: Number(process.env['SYSTOLE_TRIALS'] ?? (isFullRun ? 12 : 4)) },
-  (_, index) => ({
-    fault: (['killed', 'paused', 'cutOff', 'off'] as const)[index % 4] ?? 'off',
-    victim: (['dc', 'asked', 'other'] as const)[index % 3] ?? 'dc',
-    afterCommits: 1 + (index % 3),
-    delayMs: (index * 7) % 31,
-  }),
-);
+const trials: readonly Trial[] = Array.from({ length: Number(process.env['SYSTOLE_TRIALS'] ?? 12) }, (_, index) => ({
+  fault: (['killed', 'paused', 'cutOff', 'off'] as const)[index % 4] ?? 'off',
+  victim: (['dc', 'asked', 'other'] as const)[index % 3] ?? 'dc',
+  afterCommits: 1 + (index % 3),
+  delayMs: (index * 7) % 31,
+}));
 
 test(
   'a commit is on all nodes or on none, and the shell reports which, whichever node dies during it',

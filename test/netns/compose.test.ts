@@ -8,7 +8,6 @@ import { packImage, Podman } from '../lab/podman.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const service = (name: string, command: string, more = ''): string =>
@@ -18,7 +17,7 @@ const lasting = (name: string): string => `trap "exit 0" TERM; until [ -e /${nam
 
 const project = `services:\n${service('web', lasting('web'), '    restart: unless-stopped\n')}${service('worker', lasting('worker'))}${service('migration', 'true')}`;
 
-const skipped = skipIf(tooSlow, notHere, needs('podman', 'podman-compose', 'runc', '/bin/busybox').unmet);
+const skipped = skipIf(notHere, needs('podman', 'podman-compose', 'runc', '/bin/busybox').unmet);
 
 test(
   'a Compose project is judged by its containers, and stops even if its file is broken',
@@ -77,11 +76,7 @@ test(
 test(
   'with Docker, the agent finds what its start created, and nothing else',
   {
-    ...skipIf(
-      tooSlow,
-      notHere,
-      needs('/lib/systemd/systemd', '/usr/sbin/dockerd', 'docker-compose', '/bin/busybox').unmet,
-    ),
+    ...skipIf(notHere, needs('/lib/systemd/systemd', '/usr/sbin/dockerd', 'docker-compose', '/bin/busybox').unmet),
     timeout: 700_000,
   },
   async () => {

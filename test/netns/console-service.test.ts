@@ -11,7 +11,6 @@ import { longestOutage } from '../lab/outage.ts';
 import { SystemdCluster } from '../lab/systemd-cluster.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster, startProbe } from './cluster.ts';
 import { noPair, PostgresqlPair } from './postgresql-pair.ts';
 
@@ -106,7 +105,7 @@ describe('the page of a service', skipIf(notHere, needs('chromium', 'openssl').u
 
   test(
     'switches the primary of PostgreSQL, and shows both roles',
-    { ...skipIf(tooSlow, noPair), timeout: 600_000 },
+    { ...skipIf(noPair), timeout: 600_000 },
     async () => {
       await using pair = await PostgresqlPair.open();
       const { lab } = pair;
@@ -131,7 +130,7 @@ describe('the page of a service', skipIf(notHere, needs('chromium', 'openssl').u
 
   test(
     "adds a systemd unit, fences its node with IPMI, and records the outages that the service's client has seen",
-    { ...skipIf(tooSlow, needs('ipmi_sim', 'fence_ipmilan', 'python3').unmet), timeout: 900_000 },
+    { ...skipIf(needs('ipmi_sim', 'fence_ipmilan', 'python3').unmet), timeout: 900_000 },
     async () => {
       // The console's unprivileged, sandboxed unit cannot follow the link to an unpacked package.
       await using cluster = await SystemdCluster.open(await buildDebianPackage(), nodes, { usesApt: true });

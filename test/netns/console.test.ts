@@ -15,7 +15,6 @@ import { withConsoleUser } from '../lab/console-user.ts';
 import { devices, Visitor } from '../lab/console-visitor.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { root as repository } from '../support/repository.ts';
-import { isFullRun } from '../support/tier.ts';
 import { notHere, openCluster, type TestCluster } from './cluster.ts';
 
 const { unmet } = needs('chromium', 'openssl');
@@ -43,7 +42,7 @@ property fencing-enabled=false enable-acl=true
 
 const nodes = ['n1', 'n2', 'n3'];
 /** Each input method takes about 90 s. */
-const ways = isFullRun ? (['touch', 'keyboard'] as const) : (['touch'] as const);
+const ways = ['touch', 'keyboard'] as const;
 const waitMs = 60_000;
 
 describe.for(ways)('the console, by %s', { ...skipIf(unmet, notHere), timeout: 400_000 }, (by) => {

@@ -5,7 +5,6 @@ import { describe, expect, test } from 'vitest';
 import { sleep, until } from '../lab/command.ts';
 import { missingCorosync, prepareCorosync, signalCorosync, startCorosync } from '../lab/corosync.ts';
 import { skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster, type TestCluster, web } from './cluster.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
@@ -20,7 +19,7 @@ const settings = {
 const viewOf = async ({ lab }: TestCluster, node: string): Promise<number | undefined> =>
   (await lab.ask<{ view?: { tag?: { number?: number } } }>(node, 'GET', '/v1/messaging')).view?.tag?.number;
 
-describe('a cluster over Corosync', skipIf(tooSlow, notHere, missingCorosync), () => {
+describe('a cluster over Corosync', skipIf(notHere, missingCorosync), () => {
   test('continues after a token loss, and without a node that is isolated or has lost its Corosync', async () => {
     await using cluster = await openCluster(web, {
       prepare: prepareCorosync,

@@ -4,7 +4,6 @@ import { AcknowledgedWrites } from '../lab/acknowledged-writes.ts';
 import { SystemdCluster } from '../lab/systemd-cluster.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere } from './cluster.ts';
 
 const redis = 'REDISCLI_AUTH=secret timeout 5 redis-cli -e';
@@ -75,7 +74,7 @@ export function describeDatabaseSetup(kind: keyof typeof databases): void {
   const { programs, unit, data, seed, unfit, fix, other, write, read, isEncrypted } = databases[kind];
   const unmet = needs('ipmi_sim', 'fence_ipmilan', ...programs).unmet;
 
-  describe(`${kind} setup`, { ...skipIf(tooSlow, notHere, unmet), timeout: 900_000 }, () => {
+  describe(`${kind} setup`, { ...skipIf(notHere, unmet), timeout: 900_000 }, () => {
     test('checks first, rolls back, keeps the data, and changes its standbys while one is dead', async () => {
       await using cluster = await SystemdCluster.open(await buildDebianPackage(), ['n1', 'n2', 'n3']);
       const output = async (node: string, script: string): Promise<string> =>

@@ -1,20 +1,19 @@
-/** Short fixed cases of the database suite. CI runs the first, the gate all of them, and the search random ones. */
+/** Short fixed cases of the database suite. `test/tiers/table.ts` divides them between CI and the gate. The search runs random ones. */
 import { expect, test } from 'vitest';
 import { databaseCase, deployments } from '../service-faults/databases/suite.ts';
 import { runFaults } from '../service-faults/trial.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const cases = [{ name: 'redis-pair', settings: /^$/u, faults: ['CONFIG REWRITE, then a switchover'] }];
 
-for (const [index, { name, settings, faults: names }] of cases.entries()) {
+for (const { name, settings, faults: names } of cases) {
   const deployment = deployments.find((one) => one.name === name);
   if (deployment === undefined) throw new Error(`the database suite has no deployment named ${name}`);
   const { setup, faults } = databaseCase(deployment, 1, { settings });
   const unmet = needs('/lib/systemd/systemd', 'ipmi_sim', 'fence_ipmilan', ...setup.needs).unmet;
-  const options = { ...skipIf(index === 0 ? undefined : tooSlow, notHere, unmet), timeout: 1_800_000 };
+  const options = { ...skipIf(notHere, unmet), timeout: 1_800_000 };
 
   test(`${name} follows the rules: ${names.join('; ')}`, options, async () => {
     const selected = faults.filter((fault) => names.includes(fault.name));

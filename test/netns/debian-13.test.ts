@@ -10,7 +10,6 @@ import { nginxImage, packImage } from '../lab/podman.ts';
 import { buildDebianPackage, buildNamesPackage } from '../support/build.ts';
 import { skipIf } from '../support/needs.ts';
 import { read } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere } from './cluster.ts';
 import { eventually, follow } from './manual-steps.ts';
 
@@ -33,7 +32,7 @@ const shellOf =
 
 const request = (at: string): string => `curl -sf -m 2 http://${at}/`;
 
-describe('on Debian 13', skipIf(tooSlow, notHere), () => {
+describe('on Debian 13', skipIf(notHere), () => {
   let base: string;
   let debianPackage: string;
   beforeAll(async () => {

@@ -23,17 +23,12 @@ import { forPlatform } from '../lab/platform.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { read, root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { perform, sectionOf, stepsOf } from './manual-steps.ts';
 
 /** Declares tests that follow examples. The timeout includes the first download of their packages. */
-export function describeExamples(tests: () => void, { runsInCi = false } = {}): void {
-  describe(
-    'the example',
-    { ...skipIf(runsInCi ? undefined : tooSlow, notHere, needs('debootstrap').unmet), timeout: 1_800_000 },
-    tests,
-  );
+export function describeExamples(tests: () => void): void {
+  describe('the example', { ...skipIf(notHere, needs('debootstrap').unmet), timeout: 1_800_000 }, tests);
 }
 
 export interface ExampleOptions {

@@ -12,37 +12,34 @@ const nodes = ['n1', 'n2', 'n3'];
 const page = (cluster: ExampleCluster, url = 'http://10.77.0.100/'): Promise<string> =>
   cluster.sh('client', `curl -sSf -m 2 ${url}`);
 
-describeExamples(
-  () => {
-    test('web moves gracefully, restarts in place, reports drift, and survives a power cut', async () => {
-      await using cluster = await ExampleCluster.open('web', { nodes });
-      await cluster.follow('Set up');
-      await cluster.expectNoWarnings();
-      await cluster.expectHealthy();
+describeExamples(() => {
+  test('web moves gracefully, restarts in place, reports drift, and survives a power cut', async () => {
+    await using cluster = await ExampleCluster.open('web', { nodes });
+    await cluster.follow('Set up');
+    await cluster.expectNoWarnings();
+    await cluster.expectHealthy();
 
-      await cluster.sh('n1', 'systole --wait node standby n1; systole --wait node online n1');
-      const second = await cluster.holderOf('address', 'n1');
-      expect(await page(cluster)).toBe(second);
+    await cluster.sh('n1', 'systole --wait node standby n1; systole --wait node online n1');
+    const second = await cluster.holderOf('address', 'n1');
+    expect(await page(cluster)).toBe(second);
 
-      await cluster.sh(second, 'systemctl kill -s KILL nginx');
-      await cluster.eventually(async () => expect(await page(cluster)).toBe(second));
-      await cluster.sh('n1', 'systole --wait resource cleanup www');
-      expect(await cluster.fencedNodes()).toEqual([]);
+    await cluster.sh(second, 'systemctl kill -s KILL nginx');
+    await cluster.eventually(async () => expect(await page(cluster)).toBe(second));
+    await cluster.sh('n1', 'systole --wait resource cleanup www');
+    expect(await cluster.fencedNodes()).toEqual([]);
 
-      await cluster.sh('n1', 'echo nonsense >/etc/nginx/conf.d/broken.conf');
-      await cluster.eventually(async () =>
-        expect((await cluster.trySh('n1', 'systole resilience')).stdout).toContain('broken.conf'),
-      );
-      await cluster.sh('n1', 'rm /etc/nginx/conf.d/broken.conf');
+    await cluster.sh('n1', 'echo nonsense >/etc/nginx/conf.d/broken.conf');
+    await cluster.eventually(async () =>
+      expect((await cluster.trySh('n1', 'systole resilience')).stdout).toContain('broken.conf'),
+    );
+    await cluster.sh('n1', 'rm /etc/nginx/conf.d/broken.conf');
 
-      await cluster.powerOff(second);
-      expect(await cluster.holderOf('www', second)).toBe('n1');
-      await cluster.eventually(async () => expect(await page(cluster)).toBe('n1'));
-      await cluster.expectHealthy();
-    });
-  },
-  { runsInCi: true },
-);
+    await cluster.powerOff(second);
+    expect(await cluster.holderOf('www', second)).toBe('n1');
+    await cluster.eventually(async () => expect(await page(cluster)).toBe('n1'));
+    await cluster.expectHealthy();
+  });
+});
 
 describeExamples(() => {
   test('crossed-pair runs both services on the survivor, and apart again', async () => {

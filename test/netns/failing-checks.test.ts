@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 import { recordOutageAlerts } from './outage-alerts.ts';
 
@@ -22,7 +21,7 @@ property fencing-enabled=false
 `;
 const patiently = { timeout: 90_000, interval: 1000 };
 
-describe('a failing health check', skipIf(tooSlow, notHere, needs('python3').unmet), () => {
+describe('a failing health check', skipIf(notHere, needs('python3').unmet), () => {
   test('on one node moves the application, and a stop ends the wait, long before the start timeout', async () => {
     await using cluster = await openCluster(application('1h'), pair);
     const { lab } = cluster;

@@ -5,7 +5,6 @@ import { VolumeTrio } from '../lab/volume-trio.ts';
 import { serviceAddress } from '../service-faults/setup.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const timeout = 900_000;
@@ -53,7 +52,7 @@ describe('fast failover', { ...skipIf(notHere, needs('debootstrap').unmet), time
     ).toEqual([]);
   });
 
-  test('a node whose daemon hangs stops serving too, and gives up its address', skipIf(tooSlow), async () => {
+  test('a node whose daemon hangs stops serving too, and gives up its address', async () => {
     const signal = (node: string, name: string) =>
       trio.cluster.trySh(node, `systemctl kill --kill-whom=main --signal=${name} systoled`);
     const begin = async (node: string) => {
@@ -63,7 +62,7 @@ describe('fast failover', { ...skipIf(notHere, needs('debootstrap').unmet), time
     expect(await failOver(begin, (node) => signal(node, 'CONT'))).toEqual([]);
   });
 
-  test('a suspended node completes no write when it resumes', skipIf(tooSlow), async () => {
+  test('a suspended node completes no write when it resumes', async () => {
     const late = await failOver(
       (node) => trio.guest(node).setSuspended(true),
       (node) => trio.guest(node).setSuspended(false),

@@ -6,7 +6,6 @@ import { type InstalledMachines, openInstalledMachines } from '../lab/installed-
 import { addArbiter } from '../lab/server-setup.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { commonPackages } from './example-cluster.ts';
 
@@ -38,7 +37,7 @@ function operate(machines: InstalledMachines) {
 
 describe(
   'one command on each machine',
-  { ...skipIf(tooSlow, notHere, needs('/lib/systemd/systemd', 'nft').unmet), timeout: 900_000 },
+  { ...skipIf(notHere, needs('/lib/systemd/systemd', 'nft').unmet), timeout: 900_000 },
   () => {
     let debianPackage: string;
     beforeAll(async () => {

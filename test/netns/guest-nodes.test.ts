@@ -5,7 +5,6 @@ import { describe, expect, test } from 'vitest';
 import { labPrograms } from '../lab/programs.ts';
 import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const agents = join(root, 'test', 'netns', 'agents');
@@ -87,7 +86,7 @@ describe('a guest node', skipIf(notHere), () => {
     }
   });
 
-  test('stops its service gracefully whenever its machine is renamed or deleted', skipIf(tooSlow), async () => {
+  test('stops its service gracefully whenever its machine is renamed or deleted', async () => {
     await using cluster = await openWithGuest();
     const { lab, log, text, installKey } = cluster;
     const load = async (machine: string, edit = (all: string) => all): Promise<void> => {

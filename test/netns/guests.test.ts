@@ -11,7 +11,6 @@ import { machineFolder, SystemdMachine } from '../lab/systemd-machine.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere } from './cluster.ts';
 
 const reason = notHere ?? needs('/lib/systemd/systemd', '/usr/bin/dpkg').unmet;
@@ -143,24 +142,20 @@ describe('two machines with systemd and the Debian package', skipIf(reason), () 
     expect(await settled(...nodes)).toBe(other(first));
   }, 180_000);
 
-  test(
-    'a machine that powers off gracefully is not fenced, nor when it returns',
-    { ...skipIf(tooSlow), timeout: 240_000 },
-    async () => {
-      const first = await settled(...nodes);
-      const powerOff = async (): Promise<void> => {
-        await machine(first).tryRun(['systemctl', 'poweroff']);
-        await machine(first).off;
-      };
-      expect(await after(powerOff, other(first))).toMatchObject({ node: other(first), fenced: [] });
-      expect(machine(first).isOn).toBe(false);
-      expect(await after(() => lab.switchOn(first), ...nodes)).toMatchObject({ node: other(first), fenced: [] });
-    },
-  );
+  test('a machine that powers off gracefully is not fenced, nor when it returns', { timeout: 240_000 }, async () => {
+    const first = await settled(...nodes);
+    const powerOff = async (): Promise<void> => {
+      await machine(first).tryRun(['systemctl', 'poweroff']);
+      await machine(first).off;
+    };
+    expect(await after(powerOff, other(first))).toMatchObject({ node: other(first), fenced: [] });
+    expect(machine(first).isOn).toBe(false);
+    expect(await after(() => lab.switchOn(first), ...nodes)).toMatchObject({ node: other(first), fenced: [] });
+  });
 
   test(
     'both machines reboot at the same time and restart their service, and neither is fenced',
-    { ...skipIf(tooSlow), timeout: 240_000 },
+    { timeout: 240_000 },
     async () => {
       const reboot = async (): Promise<void> => {
         const off = nodes.map((node) => machine(node).off);
@@ -171,29 +166,25 @@ describe('two machines with systemd and the Debian package', skipIf(reason), () 
     },
   );
 
-  test(
-    'a machine that boots while its peer is off waits for it, and reports that',
-    { ...skipIf(tooSlow), timeout: 240_000 },
-    async () => {
-      for (const node of nodes) {
-        await machine(node).tryRun(['systemctl', 'poweroff']);
-        await machine(node).off;
-      }
-      const since = Date.now();
-      await lab.switchOn('n1');
-      await machine('n1').hasBooted();
-      const says = await lab.until(
-        'n1 says whom it waits for',
-        async () => {
-          const { stdout } = await machine('n1').tryRun(['systole', 'status']);
-          return /waiting for n2/u.test(stdout) ? stdout : undefined;
-        },
-        60_000,
-        500,
-      );
-      expect(says).toContain('quorum proceed');
-      expect(await after(() => lab.switchOn('n2'), ...nodes)).toMatchObject({ fenced: [] });
-      expect(lab.power.log.filter(({ at, command }) => at >= since && command !== 'status')).toEqual([]);
-    },
-  );
+  test('a machine that boots while its peer is off waits for it, and reports that', { timeout: 240_000 }, async () => {
+    for (const node of nodes) {
+      await machine(node).tryRun(['systemctl', 'poweroff']);
+      await machine(node).off;
+    }
+    const since = Date.now();
+    await lab.switchOn('n1');
+    await machine('n1').hasBooted();
+    const says = await lab.until(
+      'n1 says whom it waits for',
+      async () => {
+        const { stdout } = await machine('n1').tryRun(['systole', 'status']);
+        return /waiting for n2/u.test(stdout) ? stdout : undefined;
+      },
+      60_000,
+      500,
+    );
+    expect(says).toContain('quorum proceed');
+    expect(await after(() => lab.switchOn('n2'), ...nodes)).toMatchObject({ fenced: [] });
+    expect(lab.power.log.filter(({ at, command }) => at >= since && command !== 'status')).toEqual([]);
+  });
 });

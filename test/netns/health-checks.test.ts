@@ -5,7 +5,6 @@ import type { Lab } from '../lab/cluster.ts';
 import { nginxImage as web, Podman } from '../lab/podman.ts';
 import { RemoteMachine } from '../lab/remote-machine.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const fencing = 'primitive power stonith:fence_netns params socket=POWER\nproperty fencing-enabled=true';
@@ -26,7 +25,7 @@ const statusOf = async (lab: Lab): Promise<string> => (await lab.trySystole('n1'
 const recovered = /app is running on \S+ after a failure.*health check failed/su;
 const patiently = { timeout: 40_000, interval: 1000 };
 
-describe('a failed health check restarts a service', skipIf(tooSlow, notHere), () => {
+describe('a failed health check restarts a service', skipIf(notHere), () => {
   test('on a remote node', async () => {
     await using cluster = await openCluster(fencing);
     const { lab } = cluster;
@@ -44,7 +43,7 @@ describe('a failed health check restarts a service', skipIf(tooSlow, notHere), (
     }
   });
 
-  test('in a bundle', skipIf(tooSlow, notHere, unmet), async () => {
+  test('in a bundle', skipIf(notHere, unmet), async () => {
     await using podman = await Podman.with({ web });
     const text = `${fencing} systole-bundles=true\n${application('/fault')}\nbundle box podman image=localhost/web primitive app`;
     await using cluster = await openCluster(text, { prepare: podman.prepare });
@@ -56,37 +55,33 @@ describe('a failed health check restarts a service', skipIf(tooSlow, notHere), (
   });
 });
 
-test(
-  'faults of the resident process and of the daemon do not fail a checked service',
-  skipIf(tooSlow, notHere),
-  async () => {
-    await using cluster = await openCluster('property fencing-enabled=false', { nodes: ['n1'] });
-    const { lab } = cluster;
-    const checks = `${lab.folder}/checks`;
-    const text = `primitive app ocf:systole:dummy op monitor interval=1s meta health-check="echo >>${checks}; sleep 1"`;
-    await lab.systole('n1', '--wait', 'configure', 'load', 'update', await lab.file('app.crm', text));
-    const node = await cluster.runsOn('app');
-    const machine = lab.machine(node);
-    const resident = async (): Promise<string> => (await machine.run('pgrep', '-x', 'systole-agents')).trim();
-    /** Returns just after a check has begun. */
-    const nextChecks = async (count: number): Promise<void> => {
-      const { size } = statSync(checks);
-      await expect.poll(() => statSync(checks).size, { timeout: 90_000 }).toBeGreaterThanOrEqual(size + count);
-    };
-    const pids = new Set<string>();
-    for (const fault of ['-KILL', '-STOP', 'daemon']) {
-      await nextChecks(2);
-      const pid = await resident();
-      pids.add(pid);
-      await machine.run('kill', fault === 'daemon' ? '-STOP' : fault, pid);
-      if (fault !== 'daemon') continue;
-      await lab.signalDaemon(node, 'KILL');
-      await lab.daemon(node).ended;
-      await lab.startDaemon(node);
-    }
+test('faults of the resident process and of the daemon do not fail a checked service', skipIf(notHere), async () => {
+  await using cluster = await openCluster('property fencing-enabled=false', { nodes: ['n1'] });
+  const { lab } = cluster;
+  const checks = `${lab.folder}/checks`;
+  const text = `primitive app ocf:systole:dummy op monitor interval=1s meta health-check="echo >>${checks}; sleep 1"`;
+  await lab.systole('n1', '--wait', 'configure', 'load', 'update', await lab.file('app.crm', text));
+  const node = await cluster.runsOn('app');
+  const machine = lab.machine(node);
+  const resident = async (): Promise<string> => (await machine.run('pgrep', '-x', 'systole-agents')).trim();
+  /** Returns just after a check has begun. */
+  const nextChecks = async (count: number): Promise<void> => {
+    const { size } = statSync(checks);
+    await expect.poll(() => statSync(checks).size, { timeout: 90_000 }).toBeGreaterThanOrEqual(size + count);
+  };
+  const pids = new Set<string>();
+  for (const fault of ['-KILL', '-STOP', 'daemon']) {
     await nextChecks(2);
-    expect(await resident()).toMatch(/^\d+$/u);
-    expect(pids.add(await resident()).size).toBe(4);
-    expect(await statusOf(lab)).not.toMatch(/fail|degraded/iu);
-  },
-);
+    const pid = await resident();
+    pids.add(pid);
+    await machine.run('kill', fault === 'daemon' ? '-STOP' : fault, pid);
+    if (fault !== 'daemon') continue;
+    await lab.signalDaemon(node, 'KILL');
+    await lab.daemon(node).ended;
+    await lab.startDaemon(node);
+  }
+  await nextChecks(2);
+  expect(await resident()).toMatch(/^\d+$/u);
+  expect(pids.add(await resident()).size).toBe(4);
+  expect(await statusOf(lab)).not.toMatch(/fail|degraded/iu);
+});

@@ -11,7 +11,6 @@ import { ManagementBoards } from '../lab/management-boards.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { eventually } from './manual-steps.ts';
 
@@ -28,7 +27,7 @@ op_defaults timeout=100s
 commit
 `;
 
-describe('the status', { ...skipIf(tooSlow, notHere), timeout: 240_000 }, () => {
+describe('the status', { ...skipIf(notHere), timeout: 240_000 }, () => {
   let machines: InstalledMachines;
   let boards: ManagementBoards;
 

@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ManagementBoards } from '../lab/management-boards.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster, type TestCluster } from './cluster.ts';
 
 const needed = ['/usr/bin/ipmi_sim', '/usr/bin/ipmitool', '/usr/sbin/fence_ipmilan', '/usr/bin/nc'];
@@ -83,7 +82,7 @@ describe('the unmodified fence_ipmilan', skipIf(reason), () => {
       expect(await lab.systole('n2', 'status')).not.toContain('stays powered off');
     }));
 
-  test('is proven without an outage by the command that resilience shows', skipIf(tooSlow), () =>
+  test('is proven without an outage by the command that resilience shows', () =>
     withBoards(onePerNode(''), async (cluster) => {
       const { lab } = cluster;
       expect(await lab.systole('n1', '--force', 'stonith', 'prove', 'n3')).toContain('fencing of n3 is proven');
@@ -100,10 +99,9 @@ describe('the unmodified fence_ipmilan', skipIf(reason), () => {
       await lab.settled(nodes);
       await lab.systole('n1', 'resource', 'param', 'power-n3', 'set', 'power_wait', '1');
       await shows(cluster, 'n2', 'resilience', /n3 +never tested/);
-    }),
-  );
+    }));
 
-  test('is completed by the last node if the node that was to power the machine on is lost', skipIf(tooSlow), () =>
+  test('is completed by the last node if the node that was to power the machine on is lost', () =>
     withBoards(onePerNode(''), async (cluster, boards) => {
       const { lab } = cluster;
       await boards.delayPowerOn('n3', Infinity);
@@ -114,20 +112,18 @@ describe('the unmodified fence_ipmilan', skipIf(reason), () => {
       await lab.network.unblock();
       await boards.delayPowerOn('n3', 0);
       await lab.until('n3 is powered on', () => lab.machine('n3').isOn, 30_000);
-    }),
-  );
+    }));
 
-  test("leaves a machine off if an operator's power-off overtakes a slow power-on", skipIf(tooSlow), () =>
+  test("leaves a machine off if an operator's power-off overtakes a slow power-on", () =>
     withBoards(onePerNode(''), async (cluster, boards) => {
       const { lab } = cluster;
       await boards.delayPowerOn('n3', 12);
       await lab.systole('n1', 'node', 'fence', 'n3');
       await lab.systole('n2', 'node', 'power', 'off', 'n3');
       expect(switched(cluster)).toEqual(['off n3', 'on n3', 'off n3']);
-    }),
-  );
+    }));
 
-  test('is distrusted if it controls another machine, and the node is fenced by the next level', skipIf(tooSlow), () =>
+  test('is distrusted if it controls another machine, and the node is fenced by the next level', () =>
     withBoards(
       (boards) => [
         boards.device('n3').replace(boards.address('n3'), boards.spareAddress),
@@ -146,6 +142,5 @@ describe('the unmodified fence_ipmilan', skipIf(reason), () => {
         await lab.systole('n1', 'stonith', 'trust', 'power-n3', 'n3');
         expect(await lab.systole('n1', 'status')).not.toContain('kept running');
       },
-    ),
-  );
+    ));
 });

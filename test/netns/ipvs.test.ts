@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { startGuest } from '../lab/guest/guest.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { hostile, rulesets } from './guest/rulesets-list.ts';
 
@@ -17,7 +16,7 @@ async function inGuest(program: string): Promise<ReadonlyMap<string, unknown>> {
 
 const minutes = 60_000;
 
-describe('an IPVS director and its real servers, on a kernel with IPVS', skipIf(tooSlow, reason), () => {
+describe('an IPVS director and its real servers, on a kernel with IPVS', skipIf(reason), () => {
   test(
     'balance real packets with every forwarding method, follow server health, and survive the loss of the director',
     async () => {

@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import { SystemdCluster } from '../lab/systemd-cluster.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { serviceAddress } from '../service-faults/setup.ts';
 import { notHere } from './cluster.ts';
 
@@ -46,7 +45,7 @@ printf '%s\n' '#!/bin/sh' 'echo "$CRM_alert_desc $CRM_alert_attribute_value" >>/
 chmod +x /usr/local/bin/notify; touch /srv/works
 systemctl daemon-reload`;
 
-describe('jobs', { ...skipIf(tooSlow, notHere, unmet), timeout: 900_000 }, () => {
+describe('jobs', { ...skipIf(notHere, unmet), timeout: 900_000 }, () => {
   test('a dump follows the primary, and a run that a power cut interrupts is repeated once', async () => {
     await using cluster = await SystemdCluster.open(await buildDebianPackage(), ['n1', 'n2']);
     const output = async (node: string, script: string): Promise<string> => (await cluster.trySh(node, script)).stdout;

@@ -13,7 +13,7 @@ import { targetOf } from '../../packages/ra/checks/perform.ts';
 import { checksOf, parseRules } from '../../packages/ra/agents/ipvs/checker/rules.ts';
 import { startGuest } from '../lab/guest/guest.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { seedOr, tooSlow } from '../support/tier.ts';
+import { seedOr } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { Chooser, instances, virtualServers } from './keepalived-differential/generate.ts';
 import { configuration as verdicts } from './keepalived-differential/servers.ts';
@@ -55,7 +55,7 @@ const routingOf = (what: string): readonly string[] =>
     )
     .toSorted();
 
-describe('keepalived and its import', skipIf(tooSlow, notHere, missing), () => {
+describe('keepalived and its import', skipIf(notHere, missing), () => {
   beforeAll(async () => {
     const directory = mkdtempSync(join(tmpdir(), 'systole-differential-'));
     using cleanup = new DisposableStack();

@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import { DatagramProbe } from '../lab/datagram-probe.ts';
 import { type InstanceOptions, KeepalivedPair, missingKeepalived, pairNodes } from '../lab/keepalived-pair.ts';
 import { skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const address = '10.8.0.100';
@@ -97,7 +96,7 @@ async function runSteps({ options, holders }: Case, manager: 'keepalived' | 'Sys
   }
 }
 
-describe('keepalived and its import', skipIf(tooSlow, notHere, missingKeepalived), () => {
+describe('keepalived and its import', skipIf(notHere, missingKeepalived), () => {
   test.for(cases)('choose the same machine: $name', { timeout: 300_000 }, async (one) => {
     const results = await Promise.allSettled([runSteps(one, 'keepalived'), runSteps(one, 'Systole')]);
     expect(results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []))).toEqual([]);

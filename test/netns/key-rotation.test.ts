@@ -4,7 +4,6 @@ import { describe, expect, test } from 'vitest';
 import { Lab } from '../lab/cluster.ts';
 import { sleep, until } from '../lab/command.ts';
 import { skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
@@ -66,58 +65,48 @@ describe('the key of a running cluster', skipIf(notHere), () => {
     }
   });
 
-  test(
-    'rotates although a node is killed midway, and that node returns with the new key',
-    skipIf(tooSlow),
-    async () => {
-      const lab = await open();
-      try {
-        const rotating = lab.systole('n1', 'key', 'rotate');
-        await sleep(50);
-        await lab.signalDaemon('n3', 'SIGKILL');
-        await rotating.catch(() => undefined); // the rotation may fail with the view or wait for n3; both are correct
-        lab.restartDaemon('n3');
-        await lab.settled(nodes);
-        await until('no change is under way', async () => {
-          const { rotation } = await lab.ask<{ readonly rotation?: unknown }>('n1', 'GET', '/v1/keys');
-          return rotation === undefined;
-        });
-        expect(new Set(await Promise.all(nodes.map((node) => keyFile(lab, node)))).size).toBe(1);
-      } finally {
-        await lab.close();
-      }
-    },
-  );
+  test('rotates although a node is killed midway, and that node returns with the new key', async () => {
+    const lab = await open();
+    try {
+      const rotating = lab.systole('n1', 'key', 'rotate');
+      await sleep(50);
+      await lab.signalDaemon('n3', 'SIGKILL');
+      await rotating.catch(() => undefined); // the rotation may fail with the view or wait for n3; both are correct
+      lab.restartDaemon('n3');
+      await lab.settled(nodes);
+      await until('no change is under way', async () => {
+        const { rotation } = await lab.ask<{ readonly rotation?: unknown }>('n1', 'GET', '/v1/keys');
+        return rotation === undefined;
+      });
+      expect(new Set(await Promise.all(nodes.map((node) => keyFile(lab, node)))).size).toBe(1);
+    } finally {
+      await lab.close();
+    }
+  });
 
-  test(
-    'rotates without an offline node; all nodes log what to do, and copying the key file fixes it',
-    skipIf(tooSlow),
-    async () => {
-      const lab = await open();
-      try {
-        await lab.powerOff('n3');
-        await until('n3 is missed', async () =>
-          (await lab.status('n1'))?.nodes.some(({ state }) => state !== 'online'),
+  test('rotates without an offline node; all nodes log what to do, and copying the key file fixes it', async () => {
+    const lab = await open();
+    try {
+      await lab.powerOff('n3');
+      await until('n3 is missed', async () => (await lab.status('n1'))?.nodes.some(({ state }) => state !== 'online'));
+      const refused = await lab.trySystole('n1', ['key', 'rotate']);
+      expect(refused.code).toBe(1);
+      expect(refused.stderr).toContain('--without n3');
+      await lab.systole('n1', 'key', 'rotate', '--without', 'n3');
+      await lab.boot('n3');
+      for (const node of ['n1', 'n3']) {
+        await until(`${node} says that a key is missing`, () =>
+          lab.log.some(
+            (line) => line.node === node && line.event === 'unknownKey' && line.msg.includes('copy the key file'),
+          ),
         );
-        const refused = await lab.trySystole('n1', ['key', 'rotate']);
-        expect(refused.code).toBe(1);
-        expect(refused.stderr).toContain('--without n3');
-        await lab.systole('n1', 'key', 'rotate', '--without', 'n3');
-        await lab.boot('n3');
-        for (const node of ['n1', 'n3']) {
-          await until(`${node} says that a key is missing`, () =>
-            lab.log.some(
-              (line) => line.node === node && line.event === 'unknownKey' && line.msg.includes('copy the key file'),
-            ),
-          );
-        }
-        await lab.signalDaemon('n3', 'SIGKILL');
-        await copyFile(join(lab.folder, 'n1', 'key'), join(lab.folder, 'n3', 'key'));
-        lab.restartDaemon('n3');
-        await lab.settled(nodes);
-      } finally {
-        await lab.close();
       }
-    },
-  );
+      await lab.signalDaemon('n3', 'SIGKILL');
+      await copyFile(join(lab.folder, 'n1', 'key'), join(lab.folder, 'n3', 'key'));
+      lab.restartDaemon('n3');
+      await lab.settled(nodes);
+    } finally {
+      await lab.close();
+    }
+  });
 });

@@ -7,7 +7,6 @@ import { run } from '../lab/command.ts';
 import { buildDebianPackage, buildRpm } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const bundled = ['systole', 'pino', 'string-width', 'preact', '@dagrejs/graphlib', '@fontsource-variable/inter'];
@@ -34,20 +33,16 @@ describe('the license notices', skipIf(notHere), () => {
     expect(noticesIn('usr/share/doc/systole')).toEqual(expect.arrayContaining([...bundled, ...native]));
   });
 
-  test(
-    'are installed from the RPM even without documentation',
-    skipIf(tooSlow, needs('/usr/bin/rpmbuild').unmet),
-    async () => {
-      const file = await buildRpm();
-      const rpm = (...words: readonly string[]): Promise<string> => run(['rpm', '--root', work, ...words, file], slow);
-      await rpm('--install', '--nodeps', '--noscripts', '--excludedocs');
-      expect(noticesIn('usr/share/licenses/systole')).toEqual(expect.arrayContaining([...bundled, ...native]));
-      expect(await rpm('-qp', '--licensefiles')).toContain('/usr/share/licenses/systole/LICENSES');
-      expect(await rpm('-qp', '--queryformat', '%{LICENSE}')).toMatch(/Apache-2\.0 .* MIT .* OFL-1\.1/u);
-    },
-  );
+  test('are installed from the RPM even without documentation', skipIf(needs('/usr/bin/rpmbuild').unmet), async () => {
+    const file = await buildRpm();
+    const rpm = (...words: readonly string[]): Promise<string> => run(['rpm', '--root', work, ...words, file], slow);
+    await rpm('--install', '--nodeps', '--noscripts', '--excludedocs');
+    expect(noticesIn('usr/share/licenses/systole')).toEqual(expect.arrayContaining([...bundled, ...native]));
+    expect(await rpm('-qp', '--licensefiles')).toContain('/usr/share/licenses/systole/LICENSES');
+    expect(await rpm('-qp', '--queryformat', '%{LICENSE}')).toMatch(/Apache-2\.0 .* MIT .* OFL-1\.1/u);
+  });
 
-  test('are in the npm archive', skipIf(tooSlow), async () => {
+  test('are in the npm archive', async () => {
     // Packs a copy without scripts, because `prepare` would rebuild dist/ while other tests use it.
     const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as object;
     writeFileSync(join(work, 'package.json'), JSON.stringify({ ...manifest, scripts: {} }));

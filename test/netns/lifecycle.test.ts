@@ -6,7 +6,6 @@ import process from 'node:process';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { Administrator } from './administrator.ts';
 import { notHere } from './cluster.ts';
 import { blocksIn, eventually, withLabAddresses } from './manual-steps.ts';
@@ -162,7 +161,7 @@ async function cutPower(administrator: Administrator): Promise<void> {
   });
 }
 
-describe('the IPMI pair', skipIf(tooSlow, notHere, needs(...required).unmet), () => {
+describe('the IPMI pair', skipIf(notHere, needs(...required).unmet), () => {
   let debianPackage: string;
   beforeAll(async () => {
     debianPackage = await buildDebianPackage();

@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import { SystemdCluster } from '../lab/systemd-cluster.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const poll = { timeout: 90_000, interval: 2000 };
@@ -25,7 +24,7 @@ const byHand = ['ledger', 'idle'].map(
   (name) => `primitive ${name} systemd:${name} op monitor interval=5s\nlocation ${name}-home ${name} 100: n2`,
 );
 
-describe('local data', skipIf(tooSlow, notHere, needs('dpkg-deb', '/lib/systemd/systemd').unmet), () => {
+describe('local data', skipIf(notHere, needs('dpkg-deb', '/lib/systemd/systemd').unmet), () => {
   test('keeps a service on its node, whether it was declared or found', { timeout: 600_000 }, async () => {
     await using cluster = await SystemdCluster.open(await buildDebianPackage(), ['n1', 'n2', 'n3']);
     await cluster.onAll(install);

@@ -4,7 +4,6 @@ import { openInstalledMachines } from '../lab/installed-machines.ts';
 import { ManagementBoards } from '../lab/management-boards.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { eventually, follow } from './manual-steps.ts';
 
@@ -17,7 +16,7 @@ describe(
       debianPackage = await buildDebianPackage();
     });
 
-    test('the tutorial produces the output that it shows', { ...skipIf(tooSlow), timeout: 480_000 }, async () => {
+    test('the tutorial produces the output that it shows', { timeout: 480_000 }, async () => {
       await using machines = await openInstalledMachines(debianPackage, ['n1', 'n2', 'n3']);
       await follow('docs/getting-started/tutorial.md', machines);
     });
@@ -33,7 +32,7 @@ describe(
 
     test(
       'the IPMI pair fails over, and does not fail back when the node has rebooted',
-      { ...skipIf(tooSlow, needs('/usr/bin/ipmi_sim', '/usr/sbin/fence_ipmilan').unmet), timeout: 240_000 },
+      { ...skipIf(needs('/usr/bin/ipmi_sim', '/usr/sbin/fence_ipmilan').unmet), timeout: 240_000 },
       async () => {
         await using machines = await openInstalledMachines(debianPackage, ['n1', 'n2']);
         const { lab } = machines;

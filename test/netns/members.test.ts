@@ -7,7 +7,6 @@ import type { Lab } from '../lab/cluster.ts';
 import { childrenOf, sendSignal } from '../lab/processes.ts';
 import { labProgram } from '../lab/programs.ts';
 import { skipIf } from '../support/needs.ts';
-import { isFullRun } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const service = `
@@ -58,12 +57,10 @@ describe('a two-node cluster', skipIf(notHere), () => {
     const nft = (command: string): Promise<string> => lab.machine('n2').run('nft', command);
     await nft('add table ip test; add chain ip test in { type filter hook input priority 0; }');
     const change = ['cluster', 'address', 'n2', '10.77.0.12'];
-    if (isFullRun) {
-      await nft('add chain ip test out { type filter hook output priority 0; }');
-      await nft('add rule ip test out ip saddr 10.77.0.12 udp dport 5405 drop');
-      expect((await lab.trySystole('n3', change)).stderr).toContain('n2 keeps its old address');
-      await nft('flush chain ip test out');
-    }
+    await nft('add chain ip test out { type filter hook output priority 0; }');
+    await nft('add rule ip test out ip saddr 10.77.0.12 udp dport 5405 drop');
+    expect((await lab.trySystole('n3', change)).stderr).toContain('n2 keeps its old address');
+    await nft('flush chain ip test out');
     await lab.systole('n3', ...change);
     await nft('add rule ip test in ip daddr 10.77.0.2 drop');
     const { links } = JSON.parse(await readFile(fileOf('n2'), 'utf8')) as { readonly links: unknown };

@@ -13,7 +13,6 @@ import { withConsoleUser } from '../lab/console-user.ts';
 import { labPrograms } from '../lab/programs.ts';
 import { skipIf } from '../support/needs.ts';
 import { read, root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster, type TestCluster } from './cluster.ts';
 
 const prometheus = '/usr/bin/prometheus';
@@ -73,7 +72,7 @@ async function startPrometheus({ lab }: TestCluster): Promise<Monitoring> {
 
 test(
   'Prometheus scrapes all nodes, and its rules detect a service that is down',
-  { ...skipIf(tooSlow, reason), timeout: 300_000 },
+  { ...skipIf(reason), timeout: 300_000 },
   async () => {
     await using cluster = await openCluster(configuration, { prepare: withConsoleUser });
     const { lab } = cluster;

@@ -5,7 +5,6 @@ import { expect, test } from 'vitest';
 import { run } from '../lab/command.ts';
 import { buildDebianPackage, labCache } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const timeoutMs = 900_000;
@@ -27,7 +26,7 @@ exec env DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8 PATH=/usr/sbin:/usr/bin:/
 
 test.for(['bookworm', 'trixie'])(
   'the package runs on a minimal Debian %s, without its recommendations',
-  { ...skipIf(tooSlow, notHere, needs('debootstrap').unmet), timeout: 2 * timeoutMs },
+  { ...skipIf(notHere, needs('debootstrap').unmet), timeout: 2 * timeoutMs },
   async (suite) => {
     const base = join(labCache, `${suite}-minimal`);
     await mkdir(labCache, { recursive: true });

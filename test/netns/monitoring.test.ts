@@ -9,7 +9,6 @@ import { type Finished, until } from '../lab/command.ts';
 import { labPrograms } from '../lab/programs.ts';
 import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const exporter = '/usr/bin/ha_cluster_exporter';
@@ -30,7 +29,7 @@ property stonith-enabled=false
 
 test(
   'ha_cluster_exporter finds nodes, resources, votes and links',
-  { ...skipIf(tooSlow, reason), timeout: 300_000 },
+  { ...skipIf(reason), timeout: 300_000 },
   async () => {
     await using cluster = await openCluster(configuration);
     const machine = cluster.lab.machine('n1');

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import type { StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 import { prepareRedis } from './redis.ts';
 
@@ -26,7 +25,7 @@ order promote-first Mandatory: store:promote address:start symmetrical=false
 
 const failure = (text: RegExp) => ({ code: 1, stderr: expect.stringMatching(text) as string });
 
-test('further stop requests wait for the graceful shutdown', skipIf(tooSlow, notHere), async () => {
+test('further stop requests wait for the graceful shutdown', skipIf(notHere), async () => {
   await using cluster = await openCluster(app, { ...options, agents });
   const { lab } = cluster;
   expect(await cluster.runsOn('app')).toBe('n1');
@@ -42,45 +41,41 @@ test('further stop requests wait for the graceful shutdown', skipIf(tooSlow, not
   expect(await cluster.runsOn('app', 'n2')).toBe('n2');
 });
 
-test(
-  'the daemons remove a service for a restricted user, and store the outcome',
-  skipIf(tooSlow, notHere),
-  async () => {
-    const acls = `primitive other ocf:systole:dummy
+test('the daemons remove a service for a restricted user, and store the outcome', skipIf(notHere), async () => {
+  const acls = `primitive other ocf:systole:dummy
 role owner write xpath:"//primitive[@id='app']" write xpath:"//rsc_location[@id='home']" read xpath:"//resources"
 acl_target nobody owner
 property enable-acl=true`;
-    const settings = { api: { socket: '/run/systole/systole.sock', group: 'nogroup' } };
-    await using cluster = await openCluster(app + acls, { ...options, agents, settings });
-    const { lab } = cluster;
-    const asNobody = ['setpriv', '--reuid=nobody', '--regid=nogroup', '--clear-groups'];
-    const post = ['curl', '-sS', '--unix-socket', settings.api.socket, '-H', 'content-type: application/json', '-d'];
-    const start = (name: string) =>
-      lab.machine('n1').run(
-        ...asNobody,
-        ...post,
-        JSON.stringify({
-          runId: `remove-${name}`,
-          kind: 'service-remove',
-          node: 'n1',
-          command: '-',
-          input: { name },
-        }),
-        'http://n1/v1/procedures/start',
-      );
-    await cluster.runsOn('app');
-    expect(JSON.stringify(await start('other'))).toContain('nobody may not');
-    await start('app');
-    const outcomes = async (): Promise<string> =>
-      JSON.stringify(
-        await lab.machine('n2').run('curl', '-sS', '--unix-socket', settings.api.socket, 'http://n2/v1/procedures'),
-      );
-    await expect.poll(outcomes, { timeout: 60_000 }).toMatch(/service:app.*remove-app.*nobody.*succeeded/);
-    expect(await lab.systole('n2', 'configure', 'show')).not.toContain('primitive app');
-  },
-);
+  const settings = { api: { socket: '/run/systole/systole.sock', group: 'nogroup' } };
+  await using cluster = await openCluster(app + acls, { ...options, agents, settings });
+  const { lab } = cluster;
+  const asNobody = ['setpriv', '--reuid=nobody', '--regid=nogroup', '--clear-groups'];
+  const post = ['curl', '-sS', '--unix-socket', settings.api.socket, '-H', 'content-type: application/json', '-d'];
+  const start = (name: string) =>
+    lab.machine('n1').run(
+      ...asNobody,
+      ...post,
+      JSON.stringify({
+        runId: `remove-${name}`,
+        kind: 'service-remove',
+        node: 'n1',
+        command: '-',
+        input: { name },
+      }),
+      'http://n1/v1/procedures/start',
+    );
+  await cluster.runsOn('app');
+  expect(JSON.stringify(await start('other'))).toContain('nobody may not');
+  await start('app');
+  const outcomes = async (): Promise<string> =>
+    JSON.stringify(
+      await lab.machine('n2').run('curl', '-sS', '--unix-socket', settings.api.socket, 'http://n2/v1/procedures'),
+    );
+  await expect.poll(outcomes, { timeout: 60_000 }).toMatch(/service:app.*remove-app.*nobody.*succeeded/);
+  expect(await lab.systole('n2', 'configure', 'show')).not.toContain('primitive app');
+});
 
-describe('a command fails', { ...skipIf(tooSlow, notHere), timeout: 400_000 }, () => {
+describe('a command fails', { ...skipIf(notHere), timeout: 400_000 }, () => {
   test('if a service cannot start elsewhere, or was killed', async () => {
     await using cluster = await openCluster(app, { ...options, agents });
     const { lab } = cluster;

@@ -2,7 +2,6 @@
 import process from 'node:process';
 import { describe, expect, test } from 'vitest';
 import { skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const server = `process.title='shop';require('http').createServer((q,r)=>r.writeHead(q.url=='/'?200:404).end()).listen(8080)`;
@@ -14,7 +13,7 @@ location shop-prefers-n1 shop 50: n1
 property fencing-enabled=false
 `;
 
-describe('a command with a health check', skipIf(tooSlow, notHere), () => {
+describe('a command with a health check', skipIf(notHere), () => {
   test('starts when it responds, survives a mistyped check, and is restarted when it hangs', async () => {
     await using cluster = await openCluster(configuration);
     const { lab } = cluster;
@@ -37,7 +36,7 @@ describe('a command with a health check', skipIf(tooSlow, notHere), () => {
   });
 });
 
-describe('the output of a command', skipIf(tooSlow, notHere), () => {
+describe('the output of a command', skipIf(notHere), () => {
   test('is shown on any node, without the secrets of its environment file', async () => {
     await using cluster = await openCluster('property fencing-enabled=false');
     const { lab } = cluster;

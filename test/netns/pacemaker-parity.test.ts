@@ -13,7 +13,6 @@ import { type Manager, pacemaker, systole } from '../lab/managers.ts';
 import { missingPacemaker, programs } from '../lab/pacemaker.ts';
 import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { alerts } from './pacemaker-parity/alerts.ts';
 import { attributes } from './pacemaker-parity/attributes.ts';
@@ -67,7 +66,7 @@ async function outcomeOf(manager: Manager, row: Row): Promise<Outcome> {
   return outcome;
 }
 
-describe('parity with Pacemaker', skipIf(tooSlow, notHere, missingPacemaker), () => {
+describe('parity with Pacemaker', skipIf(notHere, missingPacemaker), () => {
   test.concurrent.for(rows)('%s', { timeout: 300_000 }, async ([, row], { expect }) => {
     const runs = [outcomeOf(pacemaker, row), outcomeOf(systole, row)] as const;
     await Promise.allSettled(runs); // close both labs even if one run fails

@@ -5,7 +5,6 @@ import { describe, expect, test } from 'vitest';
 import { run } from '../lab/command.ts';
 import { example } from '../lab/example.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 import {
   makeDisks,
@@ -22,7 +21,7 @@ const reason = notHere ?? needs(`${programs}/postgres`, '/usr/lib/ocf/resource.d
 
 const minutes = 60_000;
 
-describe('PostgreSQL under PAF, as in examples/postgresql', skipIf(tooSlow, reason), () => {
+describe('PostgreSQL under PAF, as in examples/postgresql', skipIf(reason), () => {
   test(
     'keeps every acknowledged row after a switchover and a power cut, and reintegrates the lost node',
     async () => {

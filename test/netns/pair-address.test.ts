@@ -2,7 +2,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
 import { skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere } from './cluster.ts';
 import {
   filter,
@@ -36,7 +35,7 @@ async function healthy(lab: Lab): Promise<void> {
 const output = async (lab: Lab, node: string, ...words: readonly string[]): Promise<string> =>
   (await lab.trySystole(node, words)).stdout;
 
-describe('the address of a stateless pair', { ...skipIf(tooSlow, notHere), timeout: 400_000 }, () => {
+describe('the address of a stateless pair', { ...skipIf(notHere), timeout: 400_000 }, () => {
   test('leaves a holder behind a filter, and returns to the survivor of a hang after a link reset', async () => {
     await using pair = await openStatelessPair();
     const { lab } = pair;

@@ -14,7 +14,6 @@ import { longestOutage } from '../lab/outage.ts';
 import type { Answer } from '../lab/probe.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { read, root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { ExampleCluster } from './example-cluster.ts';
 
@@ -162,7 +161,7 @@ systemctl daemon-reload`);
   }
 }
 
-describe('unattended patching', { ...skipIf(tooSlow, notHere, required.unmet), timeout: 2_400_000 }, () => {
+describe('unattended patching', { ...skipIf(notHere, required.unmet), timeout: 2_400_000 }, () => {
   test.for([
     ['a pair', ['n1', 'n2'], 'Set up'],
     ['three nodes with PAF', ['n1', 'n2', 'n3'], 'Set up PAF'],

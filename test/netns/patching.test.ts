@@ -7,7 +7,6 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { run } from '../lab/command.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { eventually } from './manual-steps.ts';
 import { PatchedCluster } from './patched-cluster.ts';
@@ -74,7 +73,7 @@ test(
   },
 );
 
-describe('patching', skipIf(tooSlow, notHere, needs(...required, paf).unmet), () => {
+describe('patching', skipIf(notHere, needs(...required, paf).unmet), () => {
   let debianPackage: string;
   beforeAll(async () => {
     debianPackage = await buildDebianPackage();

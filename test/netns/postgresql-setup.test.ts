@@ -6,7 +6,6 @@ import { serviceAddress, type Setup } from '../service-faults/setup.ts';
 import { postgresql, psql, setUpTwoStandbys } from '../service-faults/setups/postgresql.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const settings = '/etc/postgresql/15/main';
@@ -217,7 +216,7 @@ async function openTwoStandbys(nodes: readonly string[], stack: AsyncDisposableS
   return { cluster, writes, ask, expectStandbys };
 }
 
-describe('two standbys', { ...skipIf(tooSlow, notHere, unmet), timeout: 900_000 }, () => {
+describe('two standbys', { ...skipIf(notHere, unmet), timeout: 900_000 }, () => {
   test('lose no acknowledged row in two power cuts, are changed by a stack file, and postpone a switchover', async () => {
     await using stack = new AsyncDisposableStack();
     const { cluster, writes, ask, expectStandbys } = await openTwoStandbys(['n1', 'n2', 'n3'], stack);

@@ -3,7 +3,6 @@ import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { sleep, until } from '../lab/command.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { data, noPair, PostgresqlPair } from './postgresql-pair.ts';
 import { programs, wrapperConfiguration } from './postgresql.ts';
 
@@ -25,7 +24,7 @@ describe('the PostgreSQL pair', { ...skipIf(noPair), timeout }, () => {
   });
 });
 
-describe('the PostgreSQL pair', { ...skipIf(tooSlow, noPair), timeout }, () => {
+describe('the PostgreSQL pair', { ...skipIf(noPair), timeout }, () => {
   test('restarts a killed server in place, tolerates a full one, and replaces a hung one', async () => {
     await using pair = await PostgresqlPair.open();
     const { primary, standby } = await pair.expectRedundancy();
@@ -239,7 +238,7 @@ describe('the PostgreSQL pair', { ...skipIf(tooSlow, noPair), timeout }, () => {
 
 const noWrapper = needs('/usr/lib/ocf/resource.d/heartbeat/pgsql').unmet;
 
-describe('a pair with rep_mode', { ...skipIf(tooSlow, noPair, noWrapper), timeout }, () => {
+describe('a pair with rep_mode', { ...skipIf(noPair, noWrapper), timeout }, () => {
   test('keeps its data when automatic rejoin is enabled', async () => {
     await using pair = await PostgresqlPair.open(wrapperConfiguration);
     const { primary: first } = await pair.expectRedundancy();

@@ -3,7 +3,6 @@ import type { Resilience, StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
 import { skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 
 const configuration = `
@@ -73,46 +72,42 @@ describe('the status', skipIf(notHere), () => {
     expect(['n1', 'n2'].map((node) => lab.machine(node).isOn)).toEqual([true, true]);
   });
 
-  test(
-    'reports crossed one-way links, a nearly full state disk and lost link tracking, until they are fixed',
-    skipIf(tooSlow),
-    async () => {
-      await using cluster = await openCluster('property fencing-enabled=false', {
-        nodes: ['n1', 'n2'],
-        beforeDaemons: async (lab) => {
-          const state = `${lab.folder}/n2/state`;
-          await lab.machine('n2').run('sh', '-c', `mkdir -p ${state} && mount -t tmpfs -o size=32m tmpfs ${state}`);
-          for (const number of [1, 2])
-            await lab.machine(`n${number}`).run('ip', 'address', 'add', `10.88.0.${number}/24`, 'dev', 'eth0');
-        },
-      });
-      const { lab } = cluster;
-      const on = (node: string, script: string): Promise<string> => lab.machine(node).run('sh', '-c', script);
-      const deaf = (to: string): string =>
-        `nft 'table ip deaf { chain in { type filter hook input priority 0; ${to} drop; }; }'`;
-      await lab.systole('n1', 'net', 'link', 'add', 'n1=10.88.0.1', 'n2=10.88.0.2');
-      await on('n1', deaf('ip saddr 10.88.0.2'));
-      await on('n2', deaf('ip saddr 10.77.0.1'));
-      await on('n2', `fallocate -l 30m ${lab.folder}/n2/state/filler`);
-      await on('n2', 'mkdir -p /run/resource-agents/vip.tracked.new');
-      await lab.systole(
-        'n1',
-        'configure',
-        'primitive',
-        'address',
-        'ocf:systole:vip',
-        'params',
-        `ip=${address}`,
-        'cidr_netmask=24',
-      );
+  test('reports crossed one-way links, a nearly full state disk and lost link tracking, until they are fixed', async () => {
+    await using cluster = await openCluster('property fencing-enabled=false', {
+      nodes: ['n1', 'n2'],
+      beforeDaemons: async (lab) => {
+        const state = `${lab.folder}/n2/state`;
+        await lab.machine('n2').run('sh', '-c', `mkdir -p ${state} && mount -t tmpfs -o size=32m tmpfs ${state}`);
+        for (const number of [1, 2])
+          await lab.machine(`n${number}`).run('ip', 'address', 'add', `10.88.0.${number}/24`, 'dev', 'eth0');
+      },
+    });
+    const { lab } = cluster;
+    const on = (node: string, script: string): Promise<string> => lab.machine(node).run('sh', '-c', script);
+    const deaf = (to: string): string =>
+      `nft 'table ip deaf { chain in { type filter hook input priority 0; ${to} drop; }; }'`;
+    await lab.systole('n1', 'net', 'link', 'add', 'n1=10.88.0.1', 'n2=10.88.0.2');
+    await on('n1', deaf('ip saddr 10.88.0.2'));
+    await on('n2', deaf('ip saddr 10.77.0.1'));
+    await on('n2', `fallocate -l 30m ${lab.folder}/n2/state/filler`);
+    await on('n2', 'mkdir -p /run/resource-agents/vip.tracked.new');
+    await lab.systole(
+      'n1',
+      'configure',
+      'primitive',
+      'address',
+      'ocf:systole:vip',
+      'params',
+      `ip=${address}`,
+      'cidr_netmask=24',
+    );
 
-      const codes = ['link.down', 'disk.nearlyFull', 'address.untracked'];
-      await expect.poll(() => codesOf(lab), poll).toEqual(expect.arrayContaining(codes));
-      expect(await statusOf(lab)).toContain('link 0 works in one direction only: n1 receives packets from n2');
+    const codes = ['link.down', 'disk.nearlyFull', 'address.untracked'];
+    await expect.poll(() => codesOf(lab), poll).toEqual(expect.arrayContaining(codes));
+    expect(await statusOf(lab)).toContain('link 0 works in one direction only: n1 receives packets from n2');
 
-      for (const node of ['n1', 'n2']) await on(node, 'nft delete table ip deaf');
-      await on('n2', `rm ${lab.folder}/n2/state/filler; rmdir /run/resource-agents/vip.tracked.new`);
-      await expect.poll(async () => (await codesOf(lab)).filter((code) => codes.includes(code)), poll).toEqual([]);
-    },
-  );
+    for (const node of ['n1', 'n2']) await on(node, 'nft delete table ip deaf');
+    await on('n2', `rm ${lab.folder}/n2/state/filler; rmdir /run/resource-agents/vip.tracked.new`);
+    await expect.poll(async () => (await codesOf(lab)).filter((code) => codes.includes(code)), poll).toEqual([]);
+  });
 });

@@ -4,7 +4,6 @@ import { describe, expect, test } from 'vitest';
 import { RemoteMachine } from '../lab/remote-machine.ts';
 import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const agents = join(root, 'test', 'netns', 'agents');
@@ -95,79 +94,71 @@ describe('a remote node', skipIf(notHere), () => {
     }
   });
 
-  test(
-    'that is deleted while it cannot be fenced keeps its services until the operator confirms that it is off',
-    skipIf(tooSlow),
-    async () => {
-      await using cluster = await openCluster(`
+  test('that is deleted while it cannot be fenced keeps its services until the operator confirms that it is off', async () => {
+    await using cluster = await openCluster(`
 primitive power stonith:fence_netns params socket=POWER pcmk_host_list="n1 n2 n3"
 primitive app ocf:systole:dummy
 location app-on-n1 app 50: n1
 property fencing-enabled=true`);
-      const { lab } = cluster;
-      const failures = (): number => lab.log.filter(({ event }) => event === 'fencing.failed').length;
-      await RemoteMachine.add(lab, 'r1');
-      await lab.systole('n1', 'remote', 'add', 'r1', lab.address('r1'));
-      await lab.systole('n1', 'configure', 'location', 'app-on-r1', 'app', '100:', 'r1');
-      expect(await cluster.runsOn('app', 'n1', 'n1')).toBe('r1');
-      await lab.powerOff('r1');
-      await lab.until('the fencing fails', () => failures() > 0, 90_000, 100);
+    const { lab } = cluster;
+    const failures = (): number => lab.log.filter(({ event }) => event === 'fencing.failed').length;
+    await RemoteMachine.add(lab, 'r1');
+    await lab.systole('n1', 'remote', 'add', 'r1', lab.address('r1'));
+    await lab.systole('n1', 'configure', 'location', 'app-on-r1', 'app', '100:', 'r1');
+    expect(await cluster.runsOn('app', 'n1', 'n1')).toBe('r1');
+    await lab.powerOff('r1');
+    await lab.until('the fencing fails', () => failures() > 0, 90_000, 100);
 
-      await lab.systole('n1', '--force', 'configure', 'delete', 'r1');
-      await lab.settled(['n1', 'n2', 'n3'], 90_000);
-      expect((await cluster.status()).resources.find(({ id }) => id === 'app')?.nodes).not.toContain('n1');
+    await lab.systole('n1', '--force', 'configure', 'delete', 'r1');
+    await lab.settled(['n1', 'n2', 'n3'], 90_000);
+    expect((await cluster.status()).resources.find(({ id }) => id === 'app')?.nodes).not.toContain('n1');
 
-      await lab.systole('n1', '--force', 'node', 'clearstate', 'r1');
-      expect(await cluster.runsOn('app', 'n1', 'r1')).toBe('n1');
-    },
-  );
+    await lab.systole('n1', '--force', 'node', 'clearstate', 'r1');
+    expect(await cluster.runsOn('app', 'n1', 'r1')).toBe('n1');
+  });
 
-  test(
-    'is one of 30 whose services keep running while each member dies in turn',
-    { ...skipIf(tooSlow), timeout: 600_000 },
-    async () => {
-      await using cluster = await openCluster('', { agents: [agents] });
-      const { lab } = cluster;
-      const members = ['n1', 'n2', 'n3'];
-      const names = Array.from({ length: 30 }, (_, index) => `r${index + 1}`);
-      const lines = [
-        `primitive power stonith:fence_netns params socket=${lab.power.socketPath} op monitor interval=60s`,
-        'property fencing-enabled=true fencing-action=off',
-      ];
-      for (const name of names) {
-        const { connection } = await RemoteMachine.add(lab, name);
-        lines.push(
-          connection,
-          `primitive count-${name} ocf:trial:counter params folder=${lab.folder} op monitor interval=10s`,
-          `location count-on-${name} count-${name} 100: ${name}`,
-        );
-      }
-      await lab.systole('n1', '--wait', 'configure', 'load', 'update', await lab.file('remotes.crm', lines.join('\n')));
+  test('is one of 30 whose services keep running while each member dies in turn', { timeout: 600_000 }, async () => {
+    await using cluster = await openCluster('', { agents: [agents] });
+    const { lab } = cluster;
+    const members = ['n1', 'n2', 'n3'];
+    const names = Array.from({ length: 30 }, (_, index) => `r${index + 1}`);
+    const lines = [
+      `primitive power stonith:fence_netns params socket=${lab.power.socketPath} op monitor interval=60s`,
+      'property fencing-enabled=true fencing-action=off',
+    ];
+    for (const name of names) {
+      const { connection } = await RemoteMachine.add(lab, name);
+      lines.push(
+        connection,
+        `primitive count-${name} ocf:trial:counter params folder=${lab.folder} op monitor interval=10s`,
+        `location count-on-${name} count-${name} 100: ${name}`,
+      );
+    }
+    await lab.systole('n1', '--wait', 'configure', 'load', 'update', await lab.file('remotes.crm', lines.join('\n')));
+    await lab.settled([...members, ...names]);
+
+    const deaths = [
+      (node: string) => lab.powerOff(node),
+      (node: string) => lab.signalDaemon(node, 'STOP'),
+      (node: string) => lab.network.cut(node),
+    ];
+    for (const [index, die] of deaths.entries()) {
+      const victim = members[index] ?? '';
+      const [asked = ''] = members.filter((node) => node !== victim);
+      const held = (await cluster.status(asked)).resources.filter(
+        ({ id = '', nodes }) => names.includes(id) && nodes.includes(victim),
+      );
+      expect(held).not.toEqual([]);
+      await die(victim);
+      for (const { id = '' } of held) await cluster.runsOn(id, asked, victim);
+      await lab.settled([asked, ...names]);
+      expect([...lab.machines].flatMap(([name, { isOn }]) => (isOn ? [] : [name]))).toEqual([victim]);
+      await lab.switchOn(victim);
+      lab.restartDaemon(victim);
       await lab.settled([...members, ...names]);
+    }
 
-      const deaths = [
-        (node: string) => lab.powerOff(node),
-        (node: string) => lab.signalDaemon(node, 'STOP'),
-        (node: string) => lab.network.cut(node),
-      ];
-      for (const [index, die] of deaths.entries()) {
-        const victim = members[index] ?? '';
-        const [asked = ''] = members.filter((node) => node !== victim);
-        const held = (await cluster.status(asked)).resources.filter(
-          ({ id = '', nodes }) => names.includes(id) && nodes.includes(victim),
-        );
-        expect(held).not.toEqual([]);
-        await die(victim);
-        for (const { id = '' } of held) await cluster.runsOn(id, asked, victim);
-        await lab.settled([asked, ...names]);
-        expect([...lab.machines].flatMap(([name, { isOn }]) => (isOn ? [] : [name]))).toEqual([victim]);
-        await lab.switchOn(victim);
-        lab.restartDaemon(victim);
-        await lab.settled([...members, ...names]);
-      }
-
-      const logs = await Promise.all(names.map((name) => readFile(join(lab.folder, `count-${name}.log`), 'utf8')));
-      expect(logs).toEqual(names.map((name) => `start ${name}\n`));
-    },
-  );
+    const logs = await Promise.all(names.map((name) => readFile(join(lab.folder, `count-${name}.log`), 'utf8')));
+    expect(logs).toEqual(names.map((name) => `start ${name}\n`));
+  });
 });

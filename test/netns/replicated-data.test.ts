@@ -4,7 +4,6 @@ import { debianRoot } from '../lab/debian-roots.ts';
 import { labPackages, openInstalledKernelMachines } from '../lab/installed-kernel-machines.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { blocksIn, withLabAddresses } from './manual-steps.ts';
 
@@ -48,7 +47,7 @@ const describeFiles = `cd /var/lib/wiki; stat -c '%n %U %a %h %s' . a b; du spar
 
 test(
   'a service keeps its data through a rollback, a move, a power cut, a replaced node and its removal',
-  { ...skipIf(tooSlow, notHere, needs('debootstrap').unmet), timeout: 1_800_000 },
+  { ...skipIf(notHere, needs('debootstrap').unmet), timeout: 1_800_000 },
   async () => {
     const root = await debianRoot(labPackages, packages);
     await using machines = await openInstalledKernelMachines(await buildDebianPackage(), nodes, root, {

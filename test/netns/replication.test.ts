@@ -5,7 +5,6 @@ import { expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
 import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const receiver = '10.77.0.250';
@@ -17,7 +16,7 @@ alert chat systole:webhook meta digest=1s summary=2s to http://${receiver}:8000/
 property fencing-enabled=false
 `;
 
-const options = { ...skipIf(tooSlow, notHere), timeout: 400_000 };
+const options = { ...skipIf(notHere), timeout: 400_000 };
 
 test('a broken replica is reported, alerted and waited for', options, async () => {
   let alerts = '';

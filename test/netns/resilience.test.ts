@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const configuration = `
@@ -36,30 +35,26 @@ describe('the resilience analysis', skipIf(notHere), () => {
     );
   });
 
-  test(
-    'asks each fence device about each node, and counts one that has recovered from an outage',
-    skipIf(tooSlow),
-    async () => {
-      await using cluster = await openCluster(configuration.replace('"n1 n2"', '"n1 n2 n3"'));
-      const { lab } = cluster;
-      await cluster.runsOn('web');
-      const set = (name: string, value: string) =>
-        lab.trySystole('n1', ['--wait', 'resource', 'param', 'power', 'set', name, value]);
-      const resilience = () => lab.systole('n2', 'resilience');
-      await set('pcmk_host_map', 'n3:no-such-plug');
-      expect(await lab.systole('n2', 'status')).not.toContain('Survives');
-      expect(await resilience()).toMatch(/n3 cannot be fenced.*power does not know it/);
+  test('asks each fence device about each node, and counts one that has recovered from an outage', async () => {
+    await using cluster = await openCluster(configuration.replace('"n1 n2"', '"n1 n2 n3"'));
+    const { lab } = cluster;
+    await cluster.runsOn('web');
+    const set = (name: string, value: string) =>
+      lab.trySystole('n1', ['--wait', 'resource', 'param', 'power', 'set', name, value]);
+    const resilience = () => lab.systole('n2', 'resilience');
+    await set('pcmk_host_map', 'n3:no-such-plug');
+    expect(await lab.systole('n2', 'status')).not.toContain('Survives');
+    expect(await resilience()).toMatch(/n3 cannot be fenced.*power does not know it/);
 
-      const socket = (await lab.systole('n1', 'resource', 'param', 'power', 'show', 'socket')).trim();
-      await set('pcmk_host_map', 'n3:n3');
-      await set('socket', `${socket}.link`);
-      await lab.until('the device has failed', async () =>
-        (await resilience()).includes('power has failed on n1, n2, n3'),
-      );
-      await lab.machine('n1').run('ln', '-s', socket, `${socket}.link`);
-      await expect.poll(resilience, { timeout: 90_000, interval: 1000 }).toMatch(/node n3 +yes/);
-    },
-  );
+    const socket = (await lab.systole('n1', 'resource', 'param', 'power', 'show', 'socket')).trim();
+    await set('pcmk_host_map', 'n3:n3');
+    await set('socket', `${socket}.link`);
+    await lab.until('the device has failed', async () =>
+      (await resilience()).includes('power has failed on n1, n2, n3'),
+    );
+    await lab.machine('n1').run('ln', '-s', socket, `${socket}.link`);
+    await expect.poll(resilience, { timeout: 90_000, interval: 1000 }).toMatch(/node n3 +yes/);
+  });
 
   test('names a standby whose check fails, warns before a move to it, and moves nothing by itself', async () => {
     await using cluster = await openCluster(configuration.replace('"n1 n2"', '"n1 n2 n3"'));

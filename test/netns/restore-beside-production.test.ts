@@ -5,7 +5,6 @@ import { describe, expect, test } from 'vitest';
 import { parseDocument } from 'yaml';
 import { labProgram } from '../lab/programs.ts';
 import { skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster, type TestCluster } from './cluster.ts';
 
 type Lab = TestCluster['lab'];
@@ -65,7 +64,7 @@ async function startSpares(lab: Lab): Promise<void> {
   );
 }
 
-describe('a restore beside production', skipIf(tooSlow, notHere), () => {
+describe('a restore beside production', skipIf(notHere), () => {
   test('has no effect on it with --test', async () => {
     await using cluster = await openProduction();
     const { lab } = cluster;

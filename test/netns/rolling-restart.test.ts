@@ -6,7 +6,6 @@ import { describe, expect, test } from 'vitest';
 import { labPrograms } from '../lab/programs.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 
 const configuration = `
@@ -17,7 +16,7 @@ colocation address-with-web 1000: address web
 `;
 const nodes = ['n1', 'n2', 'n3'];
 
-describe('a rolling restart', skipIf(tooSlow, notHere, needs('python3').unmet), () => {
+describe('a rolling restart', skipIf(notHere, needs('python3').unmet), () => {
   test('good and bad edits and restarts each cost at most one request', async () => {
     await using cluster = await openCluster(configuration, {
       settings: { initial_self_healing: true, timing: { profile: 'wan' } },

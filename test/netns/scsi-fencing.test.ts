@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
 import { ScsiLab } from '../lab/scsi-lab.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const reason =
@@ -75,7 +74,7 @@ const pacemakerCib = `<cib admin_epoch="0" epoch="1" num_updates="0" validate-wi
 
 const timeout = 8 * 60_000;
 
-describe('fence_scsi', skipIf(tooSlow, reason), () => {
+describe('fence_scsi', skipIf(reason), () => {
   test('revokes the key of a hung node, and registers it again after the node has rebooted', { timeout }, async () => {
     await using scsi = await ScsiLab.open();
     const { lab } = scsi;

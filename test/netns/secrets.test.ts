@@ -1,7 +1,6 @@
 /** No output of a real cluster contains a secret, except for the commands that save the configuration. */
 import { describe, expect, test } from 'vitest';
 import { skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 /** Every secret contains this word. */
@@ -17,7 +16,7 @@ const service = [
 ];
 const check = `SESAME=${canary}3 sh /run/check -H 'Sesame: ${canary}4'`;
 
-describe('secrets', skipIf(tooSlow, notHere), () => {
+describe('secrets', skipIf(notHere), () => {
   test('appear in no output, and survive saving and loading', { timeout: 300_000 }, async () => {
     await using cluster = await openCluster('property fencing-enabled=false', { nodes: ['n1'] });
     const { lab } = cluster;

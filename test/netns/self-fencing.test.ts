@@ -8,7 +8,6 @@ import { type Guest, startGuest } from '../lab/guest/guest.ts';
 import { programs } from '../lab/pacemaker.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const reason = notHere ?? needs('/usr/bin/linux.uml', '/usr/sbin/sbd').unmet;
@@ -77,7 +76,7 @@ describe('a machine with a real watchdog', skipIf(reason), () => {
 
   test(
     'resets one timeout after the last feed, although the owner of the watchdog crashes and is restarted',
-    { ...skipIf(tooSlow), timeout: 3 * minutes },
+    { timeout: 3 * minutes },
     async () => {
       await using guest = scene('crashes');
       expect(await guest.ended).toBe(125);
@@ -99,7 +98,7 @@ describe('a machine with a real watchdog', skipIf(reason), () => {
 
   test(
     'reads the messages that sbd writes to its disk, and resets on a poison pill, which confirms the fencing',
-    { ...skipIf(tooSlow), timeout: 3 * minutes },
+    { timeout: 3 * minutes },
     async () => {
       await run(['sbd', '-d', loop, '-1', '2', '-4', '4', 'create']);
       expect((await fenceDisk('off')).code).toBe(1); // the node has no slot
@@ -121,7 +120,7 @@ describe('a machine with a real watchdog', skipIf(reason), () => {
 
   test(
     "whose disk sbd watches resets on Systole's message, which confirms the fencing only with watcher=assumed",
-    { ...skipIf(tooSlow), timeout: 3 * minutes },
+    { timeout: 3 * minutes },
     async () => {
       await run(['sbd', '-d', loop, '-1', '2', '-4', '4', 'create']);
       // Allocating a slot takes as long as sbd's watchdog timeout, after which it would give up.

@@ -5,7 +5,6 @@ import { describe, expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 import { makeDisks, pgsqlDisks, prepare, programs, startWriter, wrapperConfiguration } from './postgresql.ts';
 
@@ -58,7 +57,7 @@ describe('a self-healing application', skipIf(notHere, needs('python3').unmet), 
 
 const noPostgresql = needs(`${programs}/postgres`, '/usr/lib/ocf/resource.d/heartbeat/pgsql').unmet;
 
-describe('PostgreSQL with rep_mode and self-healing', skipIf(tooSlow, notHere, noPostgresql), () => {
+describe('PostgreSQL with rep_mode and self-healing', skipIf(notHere, noPostgresql), () => {
   test('never serves the data of a crashed former primary, even if no other node is left', async () => {
     await using work = await mkdtempDisposable(join(tmpdir(), 'systole-pgsql-'));
     await chmod(work.path, 0o755);

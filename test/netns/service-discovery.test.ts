@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import { type InstalledMachines, openInstalledMachines } from '../lab/installed-machines.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere } from './cluster.ts';
 
 const nodes = ['n1', 'n2'];
@@ -59,7 +58,7 @@ printf '%s\n' '[Service]' 'StateDirectory=books' 'ExecStart=/bin/sh -c "exec 3>/
 ip link add side type veth peer name other; ip address add 192.0.2.1/24 dev side; ip link set side up; ip link set other up
 systemctl daemon-reload`;
 
-describe('service discovery', skipIf(tooSlow, notHere, needs('dpkg-deb', 'setpriv', 'useradd').unmet), () => {
+describe('service discovery', skipIf(notHere, needs('dpkg-deb', 'setpriv', 'useradd').unmet), () => {
   test('names the data and the files that are not compared, and says what it assumes', async () => {
     await using machines = await openInstalledMachines(await buildDebianPackage(), nodes);
     const { run, must } = await formPair(machines);

@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import { openInstalledMachines } from '../lab/installed-machines.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere } from './cluster.ts';
 
 const nodes = ['n1', 'n2'];
@@ -27,7 +26,7 @@ primitive worker systemd:worker op monitor interval=1s meta health-check="test !
 group parts idle worker
 clone workers parts meta allow-duplicates=true`;
 
-describe('service reload', skipIf(tooSlow, notHere, needs('nginx', 'openssl', 'curl').unmet), () => {
+describe('service reload', skipIf(notHere, needs('nginx', 'openssl', 'curl').unmet), () => {
   test('serves a renewed certificate without a failed request, and stops at the first problem', async () => {
     await using machines = await openInstalledMachines(await buildDebianPackage(), nodes);
     const { shared } = machines;

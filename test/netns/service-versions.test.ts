@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import { SystemdCluster } from '../lab/systemd-cluster.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere } from './cluster.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
@@ -93,7 +92,7 @@ async function open() {
   };
 }
 
-describe('versions', skipIf(tooSlow, notHere, needs('nginx', 'openssl', 'curl', 'python3').unmet), () => {
+describe('versions', skipIf(notHere, needs('nginx', 'openssl', 'curl', 'python3').unmet), () => {
   test('one node sets up a whole stack from one file, through a power cut', { timeout: 900_000 }, async () => {
     await using lab = await open();
     const { cluster, output, onEach, holder } = lab;

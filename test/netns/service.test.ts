@@ -4,7 +4,6 @@ import { describe, expect, test } from 'vitest';
 import { labPrograms } from '../lab/programs.ts';
 import { buildReleased, withoutRelease } from '../support/build.ts';
 import { skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 
 const server = `const release = require('fs').readFileSync('/run/release', 'utf8').trim();
@@ -15,7 +14,7 @@ const withoutEarlier = await withoutRelease();
 
 describe.for(['a cluster of this release', 'a cluster that is being upgraded'])('a stateless service in %s', (kind) => {
   const isEarlier = kind !== 'a cluster of this release';
-  const options = { ...skipIf(tooSlow, notHere, isEarlier ? withoutEarlier : undefined), timeout: 600_000 };
+  const options = { ...skipIf(notHere, isEarlier ? withoutEarlier : undefined), timeout: 600_000 };
   test('is rolled back if it cannot start, and keeps serving when a bad release is deployed', options, async () => {
     const nodes = ['n1', 'n2'];
     await using cluster = await openCluster('property fencing-enabled=false', {
@@ -93,7 +92,7 @@ describe.for(['a cluster of this release', 'a cluster that is being upgraded'])(
 
 test(
   'a single instance restarts in place, and is probed even if its probes are off',
-  { ...skipIf(tooSlow, notHere), timeout: 600_000 },
+  { ...skipIf(notHere), timeout: 600_000 },
   async () => {
     const nodes = ['n1', 'n2'];
     await using cluster = await openCluster('property fencing-enabled=false\nrsc_defaults client-probes=false', {

@@ -5,7 +5,6 @@ import { expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
 import type { Lab } from '../lab/cluster.ts';
 import { skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster, web } from './cluster.ts';
 import { commands, shellConfiguration } from './shell-commands.ts';
 
@@ -46,7 +45,7 @@ function isJson(text: string): boolean {
 
 test(
   'a change is applied or reported as not applied, whichever node dies',
-  { ...skipIf(tooSlow, notHere), timeout: 200_000 },
+  { ...skipIf(notHere), timeout: 200_000 },
   async () => {
     await using cluster = await openCluster(web);
     const { lab } = cluster;

@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import { withBusyLoops } from '../lab/busy-loops.ts';
 import { sleep, until } from '../lab/command.ts';
 import { skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster, type TestCluster, web } from './cluster.ts';
 
 /** How long the host is kept busy. A false failure would occur within the first second. */
@@ -27,7 +26,7 @@ describe('a healthy cluster', skipIf(notHere), () => {
     expect(await cluster.runsOn('www')).toBe(before);
   });
 
-  test.for([0.05, 0.2])('evicts no node while %d of all datagrams are lost', skipIf(tooSlow), async (share) => {
+  test.for([0.05, 0.2])('evicts no node while %d of all datagrams are lost', async (share) => {
     await using cluster = await openCluster(web);
     const before = await cluster.runsOn('www');
     const since = Date.now();

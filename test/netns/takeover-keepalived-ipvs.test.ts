@@ -5,7 +5,6 @@ import { Lab } from '../lab/cluster.ts';
 import { Farm, Traffic, virtualAddress, Wiring } from '../lab/director-pair.ts';
 import { Machine } from '../lab/namespaces.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const missing = needs('/usr/bin/linux.uml', '/usr/sbin/ipvsadm', '/usr/sbin/keepalived').unmet;
@@ -33,7 +32,7 @@ virtual_server ${virtualAddress} 80 {
 }
 `;
 
-describe('takeover of a keepalived director', skipIf(tooSlow, notHere, missing), () => {
+describe('takeover of a keepalived director', skipIf(notHere, missing), () => {
   test('keeps open connections in both directions', { timeout: 480_000 }, async () => {
     const wiring = new Wiring('dr');
     const lab = await Lab.open({

@@ -4,13 +4,12 @@ import { describe, expect, test } from 'vitest';
 import { DatagramProbe } from '../lab/datagram-probe.ts';
 import { KeepalivedPair, missingKeepalived, pairNodes } from '../lab/keepalived-pair.ts';
 import { skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const [address, second] = ['10.8.0.100', '10.8.0.101'];
 
 describe('takeover from keepalived', skipIf(notHere, missingKeepalived), () => {
-  test('the master keeps its address despite vrrp_startup_delay', skipIf(tooSlow), async () => {
+  test('the master keeps its address despite vrrp_startup_delay', async () => {
     await using pair = await KeepalivedPair.open({
       addresses: [address],
       blocks: 'global_defs {\n vrrp_startup_delay 12\n}',
@@ -95,7 +94,7 @@ describe('takeover from keepalived', skipIf(notHere, missingKeepalived), () => {
 
   test(
     'refuses differences while keepalived still runs, and rolls back what fails only afterwards',
-    { ...skipIf(tooSlow), timeout: 400_000 },
+    { timeout: 400_000 },
     async () => {
       await using pair = await KeepalivedPair.open({
         addresses: [address],

@@ -13,13 +13,12 @@ import { machineFolder, SystemdMachine } from '../lab/systemd-machine.ts';
 import { armWatchdog, watchdogDevice } from '../lab/watchdog.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const missing =
   missingPacemaker ??
   needs('/lib/systemd/systemd', '/usr/sbin/sbd', '/lib/systemd/system/nginx.service', '/usr/bin/redis-server').unmet;
-const reason = tooSlow ?? notHere ?? missing;
+const reason = notHere ?? missing;
 
 const nodes = ['n1', 'n2', 'n3'] as const;
 const [webAddress, dataAddress] = ['10.77.0.100', '10.77.0.101'];

@@ -11,7 +11,6 @@ import { deadtime, missingPacemaker, PacemakerCluster, preparePacemaker, program
 import type { ServiceReport } from '../lab/service-client.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { prepareRedis } from './redis.ts';
 
@@ -117,7 +116,7 @@ async function begin({ lab, systole }: Machines): Promise<void> {
 describe('services that Pacemaker runs', skipIf(reason), () => {
   test(
     'are adopted manually, with promotion scores and tickets, and are not touched when maintenance ends',
-    { ...skipIf(tooSlow), timeout: 400_000 },
+    { timeout: 400_000 },
     async () => {
       await using machines = await openMachines();
       const { lab, old, doneToServices } = machines;
@@ -243,7 +242,7 @@ describe('services that Pacemaker runs', skipIf(reason), () => {
 
   test(
     'keep running when a machine loses power during the switch, and start elsewhere only after it is fenced',
-    { ...skipIf(tooSlow), timeout: 400_000 },
+    { timeout: 400_000 },
     async () => {
       await using machines = await openMachines();
       const { lab, old, doneToServices, systole } = machines;

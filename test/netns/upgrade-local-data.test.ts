@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import { SystemdCluster } from '../lab/systemd-cluster.ts';
 import { buildDebianPackage, buildReleased, withoutRelease } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { installPackage, restartInPlace } from './upgrade-steps.ts';
 
@@ -21,7 +20,6 @@ rm -f /etc/init.d/redis-server /var/lib/redis/*.rdb
 printf '%s\\n' 'bind 0.0.0.0' 'protected-mode no' 'repl-diskless-sync-delay 0' >>/etc/redis/redis.conf`;
 
 const skipped = skipIf(
-  tooSlow,
   notHere,
   needs('dpkg-deb', '/lib/systemd/systemd', 'ipmi_sim', 'fence_ipmilan').unmet,
   await withoutRelease(),

@@ -15,7 +15,6 @@ import { postgresql, psql, setUpPair } from '../service-faults/setups/postgresql
 import { runFaults } from '../service-faults/trial.ts';
 import { buildDebianPackage, buildReleased, withoutRelease } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere } from './cluster.ts';
 import { commonPackages } from './example-cluster.ts';
 import { drainAndUpgrade, installOldPackage, installPackage, restartInPlace } from './upgrade-steps.ts';
@@ -57,7 +56,7 @@ async function upgradeInPlace(cluster: SystemdCluster): Promise<void> {
 
 describe(
   'the package of the latest release',
-  { ...skipIf(tooSlow, notHere, await withoutRelease()), timeout: 1_800_000 },
+  { ...skipIf(notHere, await withoutRelease()), timeout: 1_800_000 },
   () => {
     let oldPackage: string;
     let newPackage: string;

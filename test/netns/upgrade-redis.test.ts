@@ -8,7 +8,6 @@ import { redis } from '../service-faults/setups/redis.ts';
 import { runFaults } from '../service-faults/trial.ts';
 import { buildDebianPackage, buildReleased, withoutRelease } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { drainAndUpgrade, installOldPackage, restartInPlace } from './upgrade-steps.ts';
 
@@ -54,12 +53,7 @@ const encryption: Fault = {
   inject: ({ cluster, active }) => withoutRestartOrCopy(cluster, () => cluster.sh(active, 'systole redis setup')),
 };
 
-const skipped = skipIf(
-  tooSlow,
-  notHere,
-  needs('ipmi_sim', 'fence_ipmilan', ...redis.needs).unmet,
-  await withoutRelease(),
-);
+const skipped = skipIf(notHere, needs('ipmi_sim', 'fence_ipmilan', ...redis.needs).unmet, await withoutRelease());
 
 describe('a Redis database of the latest release', { ...skipped, timeout: 1_200_000 }, () => {
   let oldPackage: string;

@@ -10,7 +10,6 @@ import { serviceAddress, type Setup } from '../service-faults/setup.ts';
 import { compose } from '../service-faults/setups/compose.ts';
 import { buildDebianPackage, buildReleased, withoutRelease } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { drainAndUpgrade, installPackage, restartInPlace } from './upgrade-steps.ts';
 
@@ -154,7 +153,7 @@ async function healthOf(cluster: SystemdCluster) {
 }
 
 const needed = needs('ipmi_sim', 'fence_ipmilan', '/lib/systemd/system/nginx.service', ...compose.needs);
-const skipped = skipIf(tooSlow, notHere, needed.unmet, await withoutRelease());
+const skipped = skipIf(notHere, needed.unmet, await withoutRelease());
 
 describe('the services of the latest release', { ...skipped, timeout: 1_200_000 }, () => {
   let oldPackage: string;

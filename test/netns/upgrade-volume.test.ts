@@ -7,7 +7,6 @@ import { VolumeTrio } from '../lab/volume-trio.ts';
 import { serviceAddress } from '../service-faults/setup.ts';
 import { buildDebianPackage, buildReleased, withoutRelease } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { drainAndUpgrade, restartInPlace } from './upgrade-steps.ts';
 
@@ -43,7 +42,7 @@ async function nodeByNode(trio: VolumeTrio): Promise<void> {
   expect(sizes.filter((size) => size > partialResyncMaxKib)).toEqual([]);
 }
 
-const skipped = skipIf(tooSlow, notHere, needs('debootstrap').unmet, await withoutRelease());
+const skipped = skipIf(notHere, needs('debootstrap').unmet, await withoutRelease());
 
 describe('a volume of the latest release', { ...skipped, timeout: 1_800_000 }, () => {
   test.for([

@@ -13,7 +13,6 @@ import { labPrograms } from '../lab/programs.ts';
 import { addArbiter } from '../lab/server-setup.ts';
 import { beforeReleased, buildDebianPackage, buildReleased, type Release, withoutRelease } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster, startProbe, type TestCluster, web } from './cluster.ts';
 import { blocksIn } from './manual-steps.ts';
 
@@ -39,7 +38,7 @@ describe('a rolling upgrade', skipIf(reason), () => {
 
   test(
     'with apt, as the manual describes it, interrupts no service',
-    { ...skipIf(tooSlow, systemd.unmet), timeout: 400_000 },
+    { ...skipIf(systemd.unmet), timeout: 400_000 },
     async () => {
       const debianPackage = await buildDebianPackage();
       await using machines = await openInstalledMachines(released.debianPackage, nodes, { usesApt: true });
@@ -170,12 +169,9 @@ describe('a rolling upgrade', skipIf(reason), () => {
   }, 300_000);
 });
 
-describe('a release older than the latest one', { ...skipIf(reason, tooSlow), timeout: 400_000 }, () => {
+describe('a release older than the latest one', { ...skipIf(reason), timeout: 400_000 }, () => {
   const settings = { timing: { profile: 'wan' } };
-  let older: string;
-  beforeAll(async () => {
-    older = (await buildReleased(beforeReleased)).programs;
-  }, 300_000);
+  const older = async (): Promise<string> => (await buildReleased(beforeReleased)).programs;
 
   async function restartWith({ lab }: TestCluster, node: string, programs: string): Promise<void> {
     const { ended } = lab.daemon(node);
@@ -203,7 +199,7 @@ describe('a release older than the latest one', { ...skipIf(reason, tooSlow), ti
   const serverPid = ({ lab }: TestCluster): Promise<string> => lab.machine('n1').run('ss', '-Hltnp', 'sport = :8080');
 
   test('keeps running when a node of this release tries to join it', async () => {
-    await using cluster = await openCluster(web, { programs: older, settings });
+    await using cluster = await openCluster(web, { programs: await older(), settings });
     expect(await cluster.runsOn('www')).toBe('n1');
     const pid = await serverPid(cluster);
     await restartWith(cluster, 'n3', labPrograms());
@@ -218,7 +214,7 @@ describe('a release older than the latest one', { ...skipIf(reason, tooSlow), ti
     await using cluster = await openCluster(web, { settings });
     expect(await cluster.runsOn('www')).toBe('n1');
     const pid = await serverPid(cluster);
-    await restartWith(cluster, 'n3', older);
+    await restartWith(cluster, 'n3', await older());
     expect(await refusal(cluster, 'n1')).toContain('n3 runs a release older than');
     await expectUndisturbed(cluster, ['n1', 'n2'], pid);
     expect(await cluster.lab.systole('n1', 'status')).toContain('its release is too old');
@@ -232,7 +228,7 @@ describe('a release older than the latest one', { ...skipIf(reason, tooSlow), ti
     await using cluster = await openCluster(web, { nodes: pair, quorum: { two_node: true }, settings });
     expect(await cluster.runsOn('www')).toBe('n1');
     const pid = await serverPid(cluster);
-    await restartWith(cluster, 'n2', older);
+    await restartWith(cluster, 'n2', await older());
     expect(await refusal(cluster, 'n1')).toContain('n2 runs a release older than');
     await refusal(cluster, 'n2');
     await expectUndisturbed(cluster, ['n1'], pid);

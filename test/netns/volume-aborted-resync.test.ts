@@ -5,7 +5,6 @@ import { addAsCommand, brokenLink, failedDisk, volume } from '../service-faults/
 import { runFaults } from '../service-faults/trial.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 /** DRBD's handlers read this file first, so they wait here as they would for a slow cluster. */
@@ -46,7 +45,7 @@ async function failDiskBeforeResync({
 test(
   'the outdated copy is never used, and the disk returns with every write',
   {
-    ...skipIf(tooSlow, notHere, needs('/usr/bin/linux.uml', 'debootstrap', ...volume.needs).unmet),
+    ...skipIf(notHere, needs('/usr/bin/linux.uml', 'debootstrap', ...volume.needs).unmet),
     timeout: 1_800_000,
   },
   async () => {

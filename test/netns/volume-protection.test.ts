@@ -5,14 +5,13 @@ import { serviceAddress } from '../service-faults/setup.ts';
 import { createDataDisk, dataDisk, pausedDisk } from '../service-faults/setups/volume.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const file = '/var/lib/wiki/invoice';
 
 test(
   'the link is encrypted, the good version of a block survives, a strict volume waits, and a hung disk fails over',
-  { ...skipIf(tooSlow, notHere, needs('/usr/bin/linux.uml', 'debootstrap').unmet), timeout: 1_800_000 },
+  { ...skipIf(notHere, needs('/usr/bin/linux.uml', 'debootstrap').unmet), timeout: 1_800_000 },
   async () => {
     await using trio = await VolumeTrio.open(await buildDebianPackage(), ['dmsetup']);
     const { cluster } = trio;

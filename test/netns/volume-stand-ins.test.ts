@@ -9,7 +9,6 @@ import { Lab } from '../lab/cluster.ts';
 import { KernelMachine } from '../lab/kernel-machine.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const { stopped } = useMachines();
@@ -212,7 +211,7 @@ const createDisks: Event = {
 
 const storage: readonly Step[] = [createDisks, ...setUp, ...withPeer, ...alone, ...afterEnlarging];
 
-const withoutKernel = tooSlow ?? notHere ?? needs('/usr/bin/linux.uml', '/usr/bin/socat', '/usr/sbin/drbdadm').unmet;
+const withoutKernel = notHere ?? needs('/usr/bin/linux.uml', '/usr/bin/socat', '/usr/sbin/drbdadm').unmet;
 
 async function realTranscript(steps: readonly Step[]): Promise<readonly string[]> {
   const lab = await Lab.open({
@@ -346,7 +345,7 @@ const withoutQuorum: readonly Step[] = [quorumFlags, create('wiki-data'), query]
 
 test(
   "the stand-ins for the cluster's helper programs behave like the real ones",
-  { ...skipIf(tooSlow ?? notHere), timeout: timeoutMs },
+  { ...skipIf(notHere), timeout: timeoutMs },
   async ({ onTestFinished }) => {
     const nodes = ['n1', 'n2'];
     const lab = await Lab.open({ nodes, timing: { profile: 'wan' } });

@@ -16,7 +16,6 @@ import { armWatchdog, makeWatchdog, watchdogDevice } from '../lab/watchdog.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { type ClusterOptions, notHere, openCluster } from './cluster.ts';
 
 /** Each machine has its own copies of these, under /run. */
@@ -442,7 +441,7 @@ async function isRecovered(lab: Lab): Promise<boolean> {
   return resources.some(({ id, role, nodes }) => id === 'web' && role === 'Started' && !nodes.includes('n1'));
 }
 
-describe('status names', skipIf(tooSlow, notHere), () => {
+describe('status names', skipIf(notHere), () => {
   test.for(weakPoints)(
     '$name',
     async ({ nodes: count, fencing, more = '', options, plant, warning, line, fix, isSurvived = false }) => {
@@ -483,7 +482,7 @@ describe('status names', skipIf(tooSlow, notHere), () => {
   );
 });
 
-describe('on machines with systemd', skipIf(tooSlow, notHere, needs('/lib/systemd/systemd').unmet), () => {
+describe('on machines with systemd', skipIf(notHere, needs('/lib/systemd/systemd').unmet), () => {
   test(
     'status names missing and enabled units, and cluster start explains a failure',
     { timeout: 240_000 },

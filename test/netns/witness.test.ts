@@ -7,7 +7,6 @@ import { run } from '../lab/command.ts';
 import { labProgram } from '../lab/programs.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster, type TestCluster } from './cluster.ts';
 
 const service = `
@@ -94,7 +93,7 @@ async function expectFailover(cluster: TestCluster): Promise<void> {
   expect(cluster.watch.overlaps()).toEqual([]);
 }
 
-describe('a witness that is added to two running nodes', skipIf(tooSlow, notHere), () => {
+describe('a witness that is added to two running nodes', skipIf(notHere), () => {
   test('is refused unless its server can vote, and then carries a rolling restart', async () => {
     await using cluster = await openCluster(service, pair);
     const { lab } = cluster;
@@ -118,7 +117,7 @@ describe('a witness that is added to two running nodes', skipIf(tooSlow, notHere
     await expectRollingRestart(cluster);
   });
 
-  test('on a disk is initialized, and carries a rolling restart and a failover', skipIf(tooSlow), async () => {
+  test('on a disk is initialized, and carries a rolling restart and a failover', async () => {
     await using cluster = await openCluster(service, pair);
     const disk = await cluster.lab.file('witness', '');
     await truncate(disk, 4 * 1024 * 1024);
@@ -127,7 +126,7 @@ describe('a witness that is added to two running nodes', skipIf(tooSlow, notHere
     await expectFailover(cluster);
   });
 
-  test('is reported everywhere if it later ignores conditions', skipIf(tooSlow), async () => {
+  test('is reported everywhere if it later ignores conditions', async () => {
     await using cluster = await openCluster(service, pair);
     const { lab } = cluster;
     const { url, flag } = await startWitnessServer(lab);
@@ -152,7 +151,7 @@ describe('a witness that is added to two running nodes', skipIf(tooSlow, notHere
 
   test(
     'in S3 needs valid credentials, never shows them, and carries a failover',
-    skipIf(tooSlow, needs('weed').unmet),
+    skipIf(needs('weed').unmet),
     async () => {
       await using cluster = await openCluster(service, pair);
       const { lab } = cluster;

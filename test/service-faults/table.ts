@@ -1,4 +1,5 @@
 /** The columns of the service fault table, what is not in it yet, and the cells that are known to fail. */
+import { faultCells } from '../tiers/table.ts';
 import { faults } from './faults.ts';
 import type { Rule } from './judge.ts';
 import type { Setup } from './setup.ts';
@@ -53,12 +54,10 @@ export const setups: readonly Setup[] = [
   guestNode,
 ];
 
-const sample = ['process killed', 'move', 'power cut, and the node returns'];
-
-/** The faults that fit into `.ci/gate`: all on a plain and on a stateless service, and a sample on two databases. `.ci/search` runs the rest. */
-export function gatedFaults(setup: Setup): typeof faults {
-  if ([application, hotStandby].includes(setup)) return faults;
-  return [database, redis].includes(setup) ? faults.filter(({ name }) => sample.includes(name)) : [];
+/** The faults that CI or the gate runs on a set-up. */
+export function faultsIn(tier: 'ci' | 'gate', { name }: Setup): typeof faults {
+  const names = faultCells[name]?.[tier] ?? [];
+  return faults.filter((fault) => names === 'all' || names.includes(fault.name));
 }
 
 /** Why a recipe or example has no column. A recipe and the example that is generated from it share an entry. */

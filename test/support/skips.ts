@@ -7,7 +7,6 @@ export interface Skip {
 
 /** Requirements that `.ci/packages` cannot provide. In CI, a test that is skipped for any other reason fails the run. */
 const allowedReasons: readonly RegExp[] = [
-  /^runs only in \.ci\/gate/u,
   // Other projects' conformance data is not part of the repository.
   /^\.\.\/shared\/\S* is missing$/u,
   /^set PACEMAKER_SOURCE /u,

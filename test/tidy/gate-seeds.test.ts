@@ -54,7 +54,7 @@ describe('the seeds of the gate', () => {
 
   test('include a careless operator, whose plans exclude all other variations', () => {
     expect(
-      gateParts([])
+      gateParts()
         .map(({ command }) => command)
         .join('\n'),
     ).toMatch(/npm run sim -- --careless --seeds \d+/u);

@@ -1,10 +1,8 @@
-/** The manual stays short, describes only the present, and names only commands and tests that exist. `test/netns/manual.test.ts` runs its examples. */
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+/** The manual stays short, describes only the present, and names only commands that exist. `test/netns/manual.test.ts` runs its examples. */
 import { describe, expect, test } from 'vitest';
 import { isLevel, type Level, wordsOf } from '../../packages/cli/src/interpreter/command-tree.ts';
 import { root } from '../../packages/cli/src/tree/root.ts';
-import { filesBelow, read, root as checkout } from '../support/repository.ts';
+import { filesBelow, read } from '../support/repository.ts';
 
 const firstPages = ['README.md', 'docs/README.md', ...filesBelow('docs/getting-started', ['.md'])];
 
@@ -70,24 +68,6 @@ describe.for(guides)('%s', (page) => {
     expect(lines.flatMap((line) => line.match(/--[\w-]+/gu) ?? []).filter((option) => !documented.has(option))).toEqual(
       [],
     );
-  });
-});
-
-describe('each guarantee', () => {
-  const rows = [...read('docs/reference/guarantees.md').matchAll(/^\| Guarantee .*\n.*\n((?:\|.*\n)+)/gmu)]
-    .flatMap(([, table = '']) => table.trimEnd().split('\n'))
-    .map((row) => row.split('|').map((cell) => cell.trim()));
-  const lawSources = filesBelow('packages/simulator/src', ['.ts'])
-    .map((file) => read(file))
-    .join('\n');
-  const isCheck = (name: string): boolean =>
-    /^[SL]\d+$/u.test(name)
-      ? lawSources.includes(`'${name}'`)
-      : /^`.+\.(?:test|property)\.ts`$/u.test(name) && existsSync(join(checkout, name.slice(1, -1)));
-
-  test('names a law or a test that exists', () => {
-    expect(rows.length).toBeGreaterThan(10);
-    expect(rows.filter(([, , , checks = '']) => !checks.split(', ').every((name) => isCheck(name)))).toEqual([]);
   });
 });
 

@@ -8,9 +8,10 @@ import { databases } from '../service-faults/databases/suite.ts';
 import { faults } from '../service-faults/faults.ts';
 import { judge, type Observations } from '../service-faults/judge.ts';
 import type { Probe } from '../service-faults/observer.ts';
-import { gatedFaults, knownFailures, leftOut, setups } from '../service-faults/table.ts';
+import { knownFailures, leftOut, setups } from '../service-faults/table.ts';
 import { deadlinesOf } from '../service-faults/truth.ts';
 import { root } from '../support/repository.ts';
+import { faultCells } from '../tiers/table.ts';
 
 test('every recipe, example and database has a set-up, or a reason why not', () => {
   const examples = readdirSync(join(root, 'examples'), { withFileTypes: true }).filter((entry) => entry.isDirectory());
@@ -29,8 +30,9 @@ test('every known failure names a cell', () => {
 });
 
 test("the gate's samples name existing faults", () => {
-  const counts = Object.fromEntries(setups.map((setup) => [setup.name, gatedFaults(setup).length]));
-  expect(counts).toMatchObject({ application: faults.length, database: 3, redis: 3 });
+  const named = Object.values(faultCells).flatMap(({ ci = [], gate }) => [...ci, ...(gate === 'all' ? [] : gate)]);
+  expect(faults.map(({ name }) => name)).toEqual(expect.arrayContaining(named));
+  expect(setups.map(({ name }) => name)).toEqual(expect.arrayContaining(Object.keys(faultCells)));
 });
 
 /** Each sample lists its copies as `NODE:PID`. */

@@ -2,11 +2,10 @@
 import { describe, expect, test } from 'vitest';
 import { until } from '../../../test/lab/command.ts';
 import { needs, skipIf } from '../../../test/support/needs.ts';
-import { tooSlow } from '../../../test/support/tier.ts';
 import { LocalPair, type Node, nodes, programs } from './local-pair.ts';
 
 const unmet = needs('root', 'unshare', 'setpriv', `${programs}/postgres`).unmet;
-const options = { ...skipIf(tooSlow, unmet), timeout: 400_000 };
+const options = { ...skipIf(unmet), timeout: 400_000 };
 
 const configure = (pair: LocalPair, node: Node, line: string): Promise<string> =>
   pair.sh(node, `echo "${line}" >>$DATA/postgresql.conf`);

@@ -1,11 +1,10 @@
 /** `ocf:systole:pgsql` with real servers and a scripted cluster: unmounted and restored disks, WAL archives, and busy servers. */
 import { describe, expect, test } from 'vitest';
 import { needs, skipIf } from '../../../test/support/needs.ts';
-import { tooSlow } from '../../../test/support/tier.ts';
 import { LocalPair, type Node, nodes, programs } from './local-pair.ts';
 
 const unmet = needs('root', 'unshare', 'setpriv', `${programs}/postgres`).unmet;
-const options = { ...skipIf(tooSlow, unmet), timeout: 400_000 };
+const options = { ...skipIf(unmet), timeout: 400_000 };
 
 const snapshot = (pair: LocalPair, node: Node): Promise<string> =>
   pair.sh(node, 'mkdir /var/lib/snapshot; cp -a /var/lib/pgsql $DATA /var/lib/snapshot');

@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { needs, skipIf } from '../../../test/support/needs.ts';
-import { tooSlow } from '../../../test/support/tier.ts';
 
 const scripts = {
   crm_attribute: '[ "$7" != -G ] || echo HOLD',
@@ -102,6 +101,6 @@ test('a swap survives a power cut at every step, and no mixed data is started', 
   expect(expectSwapAfterEveryCut(false)).toBeGreaterThan(10);
 });
 
-test('so does a swap that keeps the old data', { ...skipIf(tooSlow, unmet), timeout }, () => {
+test('so does a swap that keeps the old data', { ...skipIf(unmet), timeout }, () => {
   expect(expectSwapAfterEveryCut(true)).toBeGreaterThan(10);
 });

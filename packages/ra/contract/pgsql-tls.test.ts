@@ -1,14 +1,13 @@
 /** Which certificate a real server under `ocf:systole:pgsql` gets when an administrator changes its TLS settings. */
 import { expect, test } from 'vitest';
 import { needs, skipIf } from '../../../test/support/needs.ts';
-import { tooSlow } from '../../../test/support/tier.ts';
 import { LocalPair, programs } from './local-pair.ts';
 
 const unmet = needs('root', 'unshare', 'setpriv', 'openssl', `${programs}/postgres`).unmet;
 
 test(
   "a reload adopts the operator's certificate, unless replication cannot use it",
-  { ...skipIf(tooSlow, unmet), timeout: 400_000 },
+  { ...skipIf(unmet), timeout: 400_000 },
   async () => {
     await using pair = await LocalPair.open();
     pair.parameters['require_tls'] = 'true';

@@ -2,11 +2,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { skipIf } from '../../../../test/support/needs.ts';
-import { tooSlow } from '../../../../test/support/tier.ts';
 import { programMs, reloadUnits } from '../../src/system/systemctl.ts';
 
-test('a reload of systemd may take longer than a query', { ...skipIf(tooSlow), timeout: 60_000 }, async () => {
+test('a reload of systemd may take longer than a query', { timeout: 60_000 }, async () => {
   const directory = mkdtempSync(join(tmpdir(), 'systole-reload-'));
   onTestFinished(() => {
     vi.unstubAllEnvs();

@@ -1,7 +1,5 @@
 /** Every fault of a pair, and every combination of two. */
 import { expect, test } from 'vitest';
-import { skipIf } from '../../../../test/support/needs.ts';
-import { tooSlow } from '../../../../test/support/tier.ts';
 import { type Machine, Pair } from './pair-model.ts';
 
 type Inject = (machine: Machine, pair: Pair) => unknown;
@@ -123,7 +121,7 @@ const variants = ([0, 1] as const).flatMap((holder) =>
 
 test.for(variants)(
   'also from holder %i, with gateway "%s" and %i ms between them',
-  { ...skipIf(tooSlow), timeout: 300_000 },
+  { timeout: 300_000 },
   ([holder, gateway, gapMs]) => {
     expect(failures(holder, gateway, gapMs)).toEqual([]);
   },
