@@ -2,7 +2,7 @@
 import { type Game, keyOf, type Move, type World } from './replication-world.ts';
 
 export const actions = ['start', 'monitor', 'promote', 'demote'] as const;
-const events = ['replicate', 'crash', 'restore'] as const;
+const events = ['replicate', 'crash', 'powerCut', 'restore'] as const;
 
 /** Monitors, starts and replication are not limited. */
 export interface Budget {
@@ -12,7 +12,7 @@ export interface Budget {
   readonly faults: number;
 }
 
-const isFault = (move: Move): boolean => ['crash', 'restore', 'demote', 'lag'].includes(move.type);
+const isFault = (move: Move): boolean => ['crash', 'powerCut', 'restore', 'demote', 'lag'].includes(move.type);
 
 function* movesFrom(game: Game, world: World, left: Budget): Generator<readonly [Move, Budget]> {
   const plain: readonly Move[] = [

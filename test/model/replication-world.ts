@@ -9,6 +9,7 @@ import {
   blankServer,
   contains,
   disconnect,
+  lengthOf,
   type Log,
   type ModelServer,
   type ServerModel,
@@ -17,6 +18,8 @@ import {
 interface Site {
   readonly server: ModelServer;
   readonly marks: Map<string, string>;
+  /** How much of its log a power cut cannot take. */
+  synced: number;
   announcement: Announcement | undefined;
   report: string | undefined;
   score: number | undefined;
@@ -42,7 +45,7 @@ export interface Mishap {
 
 export type Move =
   | { readonly type: 'start' | 'monitor' | 'promote' | 'demote'; readonly node: number; readonly mishap?: Mishap }
-  | { readonly type: 'replicate' | 'catchUp' | 'crash' | 'restore'; readonly node: number }
+  | { readonly type: 'replicate' | 'catchUp' | 'crash' | 'powerCut' | 'restore'; readonly node: number }
   | { readonly type: 'write' | 'lag' };
 
 const maxLagMs = 100;
@@ -60,9 +63,9 @@ const copyOf = (world: World): World => ({
 
 const logKey = (log: Log): string => (log === undefined ? '' : `${log.id}${log.lineage}<${logKey(log.previous)}`);
 
-function siteKey({ server: { log, stored, process }, marks, announcement, report }: Site): string {
+function siteKey({ server: { log, stored, process }, marks, synced, announcement, report }: Site): string {
   const state = process && { ...process, waiting: process.waiting.length };
-  return `${logKey(log)} ${JSON.stringify([stored, state, announcement, report])} ${[...marks].map(String).toSorted().join()}`;
+  return `${logKey(log)} ${JSON.stringify([stored, state, synced < lengthOf(log), announcement, report])} ${[...marks].map(String).toSorted().join()}`;
 }
 
 /** Omits what no move depends on: the search promotes any node, whatever its score. */
@@ -97,6 +100,7 @@ export class Game {
     const sites = Array.from({ length: count }, (_, index) => ({
       server: blankServer(`n${index}`),
       marks: new Map<string, string>(),
+      synced: 0,
       announcement: undefined,
       report: undefined,
       score: undefined,
@@ -129,6 +133,11 @@ export class Game {
     this.changes = [];
     if (!this.#apply(world, move)) return undefined;
     setTimes(world, (time) => Math.min(time, 0));
+    for (const site of world.sites) {
+      const { log, process } = site.server;
+      const syncs = this.#isStrict || this.#model.guarantee === 'asynchronous' || process?.isPrimary === true;
+      site.synced = syncs ? lengthOf(log) : Math.min(site.synced, lengthOf(log));
+    }
     for (const { server } of world.sites)
       for (const entry of this.#model.acknowledge(server)) {
         if (!contains(entry, world.guaranteed)) throw new Error(`${server.node} has lost a guaranteed write`);
@@ -156,6 +165,7 @@ export class Game {
     if (move.type === 'restore') return this.#restore(world, site);
     if ((server.process === undefined) !== (move.type === 'start')) return false;
     if (move.type === 'crash') this.#stop(world, site);
+    else if (move.type === 'powerCut') return this.#cutPower(world, site);
     else if (move.type === 'replicate' || move.type === 'catchUp') {
       if (primary === undefined || server.process?.upstream !== primary.server.node) return false;
       this.#model.replicate(primary.server, server, move.type === 'replicate' ? 1 : Infinity, this.#clock(world));
@@ -175,6 +185,23 @@ export class Game {
     this.#act(world, primary, 'monitor');
     if (contains(primary.server.log, world.acknowledged)) world.guaranteed = world.acknowledged;
     return true;
+  }
+
+  /** A standby that confirms before it syncs loses its last write. */
+  #cutPower(world: World, site: Site): boolean {
+    if (site.synced >= lengthOf(site.server.log)) return false;
+    this.#stop(world, site);
+    site.server.log = site.server.log?.previous;
+    return true;
+  }
+
+  /** The standbys that the cluster would now report as able to take over. */
+  promotable(from: World): readonly number[] {
+    let world = from;
+    for (const _ of ['report', 'read the reports'])
+      for (const node of world.sites.keys())
+        if (node !== from.promoted) world = this.play(world, { type: 'monitor', node }) ?? world;
+    return [...world.sites.keys()].filter((node) => node !== from.promoted && (world.sites[node]?.score ?? 0) > 0);
   }
 
   /** A stopped server loses its last write, unless it has the only copy of a guaranteed one. */
@@ -255,7 +282,14 @@ export class Game {
       writeRecord: (text) => write('record', () => (world.record = text.replace(/ repeated.*/u, ''))),
       announce: (announcement) => write('cluster', () => (site.announcement = announcement)),
       setScore: (score) => answer(((site.score = score), true)),
-      report: (state) => answer(((site.report = state && (state === 'in-sync' ? state : 'not in sync')), true)),
+      report: (state) =>
+        answer(
+          (
+            (site.report =
+              state && (/^in-sync|\[code=intact\]$/u.exec(state)?.[0].replace('[', ' [') ?? 'not in sync')),
+            true
+          ),
+        ),
       isForced: () => answer(false),
       clearForced: () => answer(true),
       isBound: () => answer(true),

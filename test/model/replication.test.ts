@@ -7,7 +7,7 @@ import { redisModel } from '../../packages/simulator/src/world/databases/redis-m
 import type { ServerModel } from '../../packages/simulator/src/world/databases/server-model.ts';
 import { synchronousModel } from '../../packages/simulator/src/world/databases/synchronous-model.ts';
 import { actions, search } from './replication-search.ts';
-import { Game, type Move } from './replication-world.ts';
+import { Game, type Move, type World } from './replication-world.ts';
 
 const node = fc.nat(4);
 const mishap = fc.record({
@@ -23,7 +23,7 @@ const anyMove: fc.Arbitrary<Move> = fc.oneof(
     }),
   },
   { weight: 2, arbitrary: fc.record({ type: fc.constantFrom('write', 'write', 'write', 'lag') }) },
-  { weight: 1, arbitrary: fc.record({ type: fc.constantFrom('crash', 'demote'), node }) },
+  { weight: 1, arbitrary: fc.record({ type: fc.constantFrom('crash', 'powerCut', 'demote'), node }) },
   { weight: 1, arbitrary: fc.record({ type: fc.constantFrom(...actions), node, mishap }) },
 );
 
@@ -54,6 +54,25 @@ describe.for([
       },
     );
     await fc.assert(property, { numRuns: 100 });
+  });
+
+  test('survives the loss of its primary whenever a standby says that it can be promoted', async () => {
+    const game = new Game(model, isStrict);
+    const formed = game.formed(3);
+    const play = (world: World, moves: readonly Move[]): World =>
+      moves.reduce(
+        (state, move) => game.play(state, 'node' in move ? { ...move, node: move.node % 3 } : move) ?? state,
+        world,
+      );
+    const each = (type: 'monitor' | 'promote'): readonly Move[] => [0, 1, 2].map((one) => ({ type, node: one }));
+    const property = fc.property(fc.array(anyMove, { maxLength: 40, size: 'max' }), (moves) => {
+      const before = play(formed, [...moves, ...each('monitor'), ...each('monitor')]);
+      const primary = before.sites.findIndex(({ announcement }) => announcement === 'primary');
+      if (primary !== before.promoted || game.promotable(before).length === 0) return;
+      const after = play(before, [{ type: 'crash', node: primary }, ...each('monitor'), ...each('promote')]);
+      expect(after.sites.filter(({ announcement }) => announcement === 'primary')).toHaveLength(1);
+    });
+    await fc.assert(property, { numRuns: 300 });
   });
 });
 

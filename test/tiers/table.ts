@@ -78,6 +78,7 @@ export const testFiles: Readonly<Record<string, Row>> = {
   'packages/ra/contract/agents.test.ts': { tier: 'ci' },
   'packages/ra/contract/built-in-checks.test.ts': { tier: 'ci' },
   'packages/ra/contract/command.test.ts': { tier: 'ci' },
+  'packages/ra/contract/mariadb-administration.test.ts': { tier: 'gate' },
   'packages/ra/contract/mariadb-data.test.ts': { tier: 'gate' },
   'packages/ra/contract/mariadb-model.test.ts': { tier: 'ci' },
   'packages/ra/contract/mariadb.test.ts': { tier: 'ci' },

@@ -57,7 +57,13 @@ export class Servers {
     const servers = new Servers(nodes, await freePort(), await freePort());
     const { work } = servers;
     onTestFinished(async ({ task }) => {
-      if (task.result?.state === 'fail') console.log(servers.log.join('\n'), readIfPresent(join(work, 'changes')));
+      const errorLogs = nodes.flatMap((node) =>
+        ['mariadb.log', '.systole/backup.log', '.systole/prepare.log'].flatMap(
+          (log) => readIfPresent(join(work, node, log))?.slice(-2000) ?? [],
+        ),
+      );
+      if (task.result?.state === 'fail')
+        console.log(readIfPresent(join(work, 'changes')), ...errorLogs, [...new Set(servers.log)].join('\n'));
       for (const node of nodes) await servers.withServer(node, (server) => terminate(server, 0));
       rmSync(work, { recursive: true });
     });
@@ -93,12 +99,12 @@ export class Servers {
     return servers;
   }
 
-  /** Outside the binary log, like data from before the cluster. `admin` can write despite `read_only`. */
+  /** Outside the binary log, like data from before the cluster. `admin` can write despite `read_only`, and `insistent` also after a demotion. */
   async createShop(node: string): Promise<void> {
     await this.sql(node, 'CREATE DATABASE shop');
     await this.sql(node, 'CREATE TABLE shop.orders (id SERIAL)');
     await this.sql(node, `GRANT ALL ON shop.* TO app IDENTIFIED BY 'secret'`);
-    await this.sql(node, `GRANT ALL ON *.* TO admin IDENTIFIED BY 'secret'`);
+    await this.sql(node, `GRANT ALL ON *.* TO admin IDENTIFIED BY 'secret', insistent IDENTIFIED BY 'secret'`);
   }
 
   #environment(node: string, meta: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
@@ -160,7 +166,8 @@ export class Servers {
 
   client(host: string, user = 'app'): Session {
     const login = { user, password: 'secret' };
-    return new Session({ address: { host, port: this.#port }, login, prelude: 'USE shop', timeoutMs }, signal);
+    const prelude = ['USE shop', ...(user === 'insistent' ? ['SET SESSION TRANSACTION READ WRITE'] : [])];
+    return new Session({ address: { host, port: this.#port }, login, prelude, timeoutMs }, signal);
   }
 
   async insert(node: string, count = 1, user = 'app'): Promise<void> {
@@ -178,6 +185,15 @@ export class Servers {
       (await this.sql(node, 'SHOW PROCESSLIST')).some((row) => /semi-sync ACK/u.test(row['State'] ?? ''));
     await until('a commit waits', isWaiting, timeoutMs);
     return { outcome };
+  }
+
+  /** Starts clients that each insert one row. Resolves once they all wait. The result is the number of successes. */
+  async waitingGroup(node: string, count: number, user = 'app'): Promise<{ readonly successes: Promise<number> }> {
+    const results = Promise.allSettled(Array.from({ length: count }, () => this.insert(node, 1, user)));
+    const areWaiting = async () =>
+      (await this.sql(node, 'SHOW PROCESSLIST')).filter((row) => row['Info']?.startsWith('INSERT')).length === count;
+    await until('the commits wait', areWaiting, timeoutMs);
+    return { successes: results.then((all) => all.filter(({ status }) => status === 'fulfilled').length) };
   }
 
   async rows(node: string): Promise<number> {

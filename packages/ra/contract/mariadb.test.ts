@@ -46,7 +46,7 @@ describe('MariaDB servers', { ...skipIf(hasMariadb.unmet), timeout: 300_000 }, (
     const waiting = await servers.waitingInsert(a);
     await servers.act(a, 'demote');
     expect(await waiting.outcome).toBe('failed');
-    const privileged = await servers.waitingInsert(a, 'admin');
+    const privileged = await servers.waitingInsert(a, 'insistent');
     await servers.must(a, 'stop');
     expect(await privileged.outcome).toBe('failed');
   });

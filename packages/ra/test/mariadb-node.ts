@@ -1,6 +1,6 @@
 /**
  * The MariaDB agent's code on a server that only simulates its statements. It has the real server's traps: a relay log is discarded when a
- * thread starts while both are stopped, and a waiting commit succeeds when semi-synchronous replication is turned off.
+ * thread starts while both are stopped, and a waiting commit succeeds when semi-synchronous replication is turned off, or another one is killed.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
@@ -9,10 +9,10 @@ import { rootCertificates } from 'node:tls';
 import { readIfPresent } from '@systole/linux/system/optional-file';
 import { expect, onTestFinished } from 'vitest';
 import { memberOf, observe } from '../agents/mariadb/driver.ts';
-import { primaryIds, standbyIds } from '../agents/mariadb/gtid.ts';
+import { parseGtids, primaryIds, standbyIds } from '../agents/mariadb/gtid.ts';
 import { MariadbServer } from '../agents/mariadb/server.ts';
 import { type Row, Session, type Values } from '../agents/mariadb/session.ts';
-import { layoutOf, readSettings } from '../agents/mariadb/settings.ts';
+import { layoutOf, readSettings, relayLog } from '../agents/mariadb/settings.ts';
 import { fakeDaemon } from '../contract/fake-daemon.ts';
 import { Instance } from '../drivers/replication/instance.ts';
 import type { Member, Server, Steps, View } from '../src/replication/member.ts';
@@ -20,6 +20,8 @@ import { callAgent } from './call-agent.ts';
 
 /** The server ID of the first primary. */
 export const [lineage] = primaryIds;
+
+const lockingSession = 1;
 
 export class SimulatedMariadb {
   id: number = standbyIds[0];
@@ -44,6 +46,20 @@ export class SimulatedMariadb {
   readonly tables: string[] = [];
   /** A commit has succeeded that no standby has. */
   hasAcknowledgedAlone = false;
+  /** The connections whose sockets have been closed. */
+  readonly cut: Set<number> = new Set();
+  /** By name, as `SET GLOBAL` has left them. */
+  readonly variables: Map<string, string> = new Map();
+  /** The first transaction in the file of the relay log. */
+  relayStart = 11;
+  /** The statements of its own, after those that it has applied. */
+  readonly ownStatements: string[] = [];
+  /** The value of the monitor's row, and the error code of its next update. */
+  checks = 0;
+  checkError: string | undefined;
+  sqlError = 0;
+  #keepsRelayLog = false;
+  #queuedLock: PromiseWithResolvers<readonly Row[]> | undefined;
   #lastId = 100;
   #sessionId = 0;
   readonly #listings = new Map<number, number>();
@@ -56,19 +72,52 @@ export class SimulatedMariadb {
     this.connections.set((this.#lastId += 1), user);
   }
 
+  get #waiting(): readonly number[] {
+    return [...this.connections].flatMap(([id, user]) => (user === 'app' && this.waitsForStandby ? id : []));
+  }
+
+  /** The global read lock is granted when no commit waits. */
+  lock(): Promise<readonly Row[]> {
+    return this.#waiting.length === 0 ? Promise.resolve([]) : (this.#queuedLock = Promise.withResolvers()).promise;
+  }
+
+  #kill(id: number): void {
+    if (this.#waiting[0] === id && this.#waiting.slice(1).some((one) => !this.cut.has(one)))
+      this.hasAcknowledgedAlone = true;
+    this.connections.delete(id);
+    if (this.#waiting.length > 0) return;
+    this.#queuedLock?.resolve([]);
+    this.#queuedLock = undefined;
+  }
+
+  #relayEvents(): readonly object[] {
+    return Array.from({ length: this.received + 1 - this.relayStart }, (_, index) => [
+      { Pos: 100 + index, Event_type: 'Gtid', Info: `BEGIN GTID 0-${lineage}-${this.relayStart + index}` },
+      { Pos: 100 + index, Event_type: 'Xid', Info: 'COMMIT' },
+    ]).flat();
+  }
+
   #set(sql: string, [value]: Values): void {
+    for (const [, name = '', text = ''] of sql.matchAll(/GLOBAL (\w+) = (\w+)/gu)) this.variables.set(name, text);
+    if (sql.includes('gtid_binlog_state'))
+      for (const { serverId, sequence } of parseGtids(String(value))) this.log.set(serverId, sequence);
+    if (sql.includes('systole_check') && sql.endsWith('id = 1')) {
+      if (this.checkError !== undefined) throw Object.assign(new Error(this.checkError), { code: this.checkError });
+      this.checks += 1;
+    }
     if (/read_only = (?:ON|OFF)/u.test(sql)) this.isReadOnly = sql.includes('read_only = ON');
     if (sql.includes('master_enabled')) this.waitsForStandby = sql.includes('master_enabled = ON');
     if (sql.includes('GLOBAL server_id')) this.id = Number(value);
     if (sql.includes('SESSION server_id')) this.#sessionId = Number(value);
-    if (sql.includes('sql_log_bin = 1')) this.log.set(this.#sessionId, Math.max(...this.log.values()) + 1);
+    if (sql.includes('sql_log_bin = 1')) this.log.set(this.#sessionId, Math.max(0, ...this.log.values()) + 1);
     if (sql.includes('master_enabled = OFF') && [...this.connections.values()].includes('app'))
       this.hasAcknowledgedAlone = true;
   }
 
   #control(verb: string, thread: string | undefined): void {
-    if (verb === 'RESET' || (verb === 'START' && this.threads.size === 0)) this.received = this.applied;
-    if (verb === 'RESET') this.upstream = undefined;
+    if (verb === 'RESET' || (verb === 'START' && this.threads.size === 0 && !this.#keepsRelayLog))
+      this.received = this.applied;
+    if (verb === 'RESET') [this.upstream, this.#keepsRelayLog, this.sqlError] = [undefined, false, 0];
     for (const name of thread === undefined ? ['IO', 'SQL'] : [thread])
       if (verb === 'START') this.threads.set(name, (this.#lastId += 1));
       else this.threads.delete(name);
@@ -82,8 +131,11 @@ export class SimulatedMariadb {
 
   #value(expression: string): string | number {
     if (expression.startsWith('MASTER_GTID_WAIT')) return this.applied === this.received ? 0 : -1;
-    if (expression.startsWith('BINLOG_GTID_POS')) return '';
     if (expression === '@@global.server_id') return this.id;
+    if (expression === 'CONNECTION_ID()') return lockingSession;
+    if (expression === '@@slave_parallel_threads') return 4;
+    if (expression === '@@read_only') return Number(this.isReadOnly);
+    if (expression === '@@rpl_semi_sync_master_enabled') return Number(this.waitsForStandby);
     return /^@@gtid_\w+_pos$/u.test(expression) ? `0-${lineage}-${this.applied}` : expect.unreachable(expression);
   }
 
@@ -93,15 +145,25 @@ export class SimulatedMariadb {
     if (expression !== undefined) return [{ value: this.#value(expression) }];
     if (sql.includes('has_databases')) return [{ has_databases: 1 }];
     if (sql.includes('innodb_sys_tables')) return this.tables.map((name) => ({ name, space: 5 }));
-    if (sql.includes('global_priv')) return [...this.accounts].map((user) => ({ user }));
+    if (sql.includes('global_priv')) return [...this.accounts].map((user) => ({ user, host: '%' }));
     if (sql === 'SHOW BINARY LOGS') return [{ Log_name: 'bin.000001' }];
+    if (sql.includes('Binlog_snapshot')) return [{ Value: 'bin.000001' }, { Value: 4 }];
+    if (sql.startsWith('SHOW RELAYLOG')) return this.#relayEvents();
+    if (sql.startsWith('SHOW BINLOG'))
+      return this.ownStatements.map((Info) => ({ Server_id: this.id, Event_type: 'Query', Info }));
+    if (sql.includes('SELECT checks')) return [{ checks: this.checks }];
+    if (sql.includes('AS sync_binlog')) return [Object.fromEntries(this.variables)];
+    if (sql.includes('AS logged'))
+      return [{ logged: `0-${lineage}-${this.applied}`, applied: `0-${lineage}-${this.received}`, engine: 'InnoDB' }];
     if (sql.includes('processlist'))
       return [
+        ...(this.#queuedLock ? [{ id: lockingSession, user: 'systole_agent', state: 'Waiting for backup lock' }] : []),
         ...[...this.threads].map(([name, id]) => ({ id, user: 'system user', command: this.#list(name, id) })),
         ...[...this.connections].map(([id, user]) => ({
           id,
           user,
           command: user === 'app' ? 'Execute' : 'Binlog Dump',
+          state: this.#waiting[0] === id ? 'Waiting for semi-sync ACK from slave' : '',
         })),
       ];
     if (sql.includes('gtid_binlog_state')) {
@@ -116,7 +178,8 @@ export class SimulatedMariadb {
       Slave_SQL_Running: running('SQL'),
       Gtid_IO_Pos: `0-${lineage}-${this.received}`,
       Last_IO_Errno: 0,
-      Last_SQL_Errno: 0,
+      Last_SQL_Errno: this.sqlError,
+      Last_SQL_Error: `error ${this.sqlError} in shop.visits`,
       Seconds_Behind_Master: 0,
     };
     return this.upstream === undefined ? [] : [status];
@@ -127,9 +190,12 @@ export class SimulatedMariadb {
     const [first = ''] = values;
     const [, verb, thread] = /^(START|STOP|RESET) SLAVE(?: (IO|SQL)_THREAD| ALL)?$/u.exec(sql) ?? [];
     if (verb !== undefined) this.#control(verb, thread);
-    else if (sql.startsWith('SET ')) this.#set(sql, values);
+    else if (/^(?:UNLOCK|FLUSH|ALTER USER)/u.test(sql)) return [];
+    else if (sql === 'RESET MASTER') this.log.clear();
+    else if (sql.includes('RELAY_LOG_FILE')) this.#keepsRelayLog = true;
+    else if (sql.startsWith('SET ') && !sql.includes('FOR SELECT')) this.#set(sql, values);
     else if (sql.startsWith('CHANGE MASTER')) this.upstream = String(first);
-    else if (sql.startsWith('KILL CONNECTION')) this.connections.delete(Number(first));
+    else if (sql.startsWith('KILL CONNECTION')) this.#kill(Number(first));
     else if (sql.startsWith('GRANT')) this.accounts.add(String(first));
     else if (sql.startsWith('DROP USER')) this.accounts.delete(String(first));
     else
@@ -144,12 +210,14 @@ class SimulatedSession extends Session {
   readonly #server: SimulatedMariadb | undefined;
 
   constructor(server: SimulatedMariadb | undefined) {
-    super({ address: { path: '' }, login: {}, prelude: '', timeoutMs: 0 }, AbortSignal.abort());
+    super({ address: { path: '' }, login: {}, prelude: [], timeoutMs: 0 }, AbortSignal.abort());
     this.#server = server;
   }
 
   override query(sql: string, values?: Values): Promise<readonly Row[]> {
-    return this.#server ? Promise.resolve(this.#server.execute(sql, values)) : Promise.reject(new Error('no route'));
+    const server = this.#server;
+    if (server === undefined) return Promise.reject(new Error('no route'));
+    return sql.endsWith('READ LOCK') ? server.lock() : Promise.try(() => server.execute(sql, values));
   }
 }
 
@@ -177,6 +245,7 @@ export class MariadbNodes {
       for (const directory of [layout.work, join(this.work, `run-${node}/mariadb-db`)])
         mkdirSync(directory, { recursive: true });
       writeFileSync(join(this.work, `run-${node}/mariadb-db/layout`), JSON.stringify(layout));
+      this.set(`${node}/${relayLog}.000001`, '');
     }
   }
 
@@ -199,7 +268,11 @@ export class MariadbNodes {
   async use<Result>(node: string, work: (server: MariadbServer) => Promise<Result>): Promise<Result> {
     const { servers } = this;
     class Connected extends MariadbServer {
-      override addressOf = () => Promise.resolve({ address: '127.0.0.1', family: 4 });
+      override cutClients = () => {
+        for (const id of servers.get(node)?.connections.keys() ?? []) servers.get(node)?.cut.add(id);
+        return Promise.resolve();
+      };
+      override openOrdinary = () => new SimulatedSession(servers.get(node));
       override openLocal = () => new SimulatedSession(servers.get(node));
       override openPeer = (host: string) => Promise.resolve(new SimulatedSession(servers.get(host)));
     }

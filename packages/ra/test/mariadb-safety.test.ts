@@ -1,9 +1,8 @@
 /** The `mariadb` agent obeys the synchronous rules. The contract tests show the same with real servers. */
-import { globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { globSync, rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { observe } from '../agents/mariadb/driver.ts';
-import { parseGtids, recordedPosition, relationTo } from '../agents/mariadb/gtid.ts';
+import { isContained, parseGtids, recordedPosition } from '../agents/mariadb/gtid.ts';
 import { checkFiles, hasFilesLostBy } from '../agents/mariadb/lost-files.ts';
 import { installCopy } from '../agents/mariadb/monitor.ts';
 import { readSettings, serverArguments, unverified } from '../agents/mariadb/settings.ts';
@@ -13,31 +12,7 @@ import { tendPrimary } from '../src/replication/primary.ts';
 import { parseRecord } from '../src/replication/record.ts';
 import { tendStandby } from '../src/replication/standby.ts';
 import { lineage, MariadbNodes } from './mariadb-node.ts';
-
-/** `a` is the primary, and the standbys are in sync. */
-async function replicating(...standbys: readonly string[]): Promise<MariadbNodes> {
-  const nodes = new MariadbNodes();
-  Object.assign(nodes.server('a'), { id: lineage, isReadOnly: false });
-  nodes.set('run-a/mariadb-db/promoted', '');
-  await nodes.act('a', tendPrimary);
-  for (const node of standbys) {
-    await nodes.act(node, tendStandby);
-    nodes.server('a').connect(`systole_replica_${node}`);
-  }
-  for (let round = 0; round < 3; round += 1) await nodes.act('a', tendPrimary);
-  expect(parseRecord(nodes.record).members).toEqual(['a', ...standbys]);
-  return nodes;
-}
-
-function lose(nodes: MariadbNodes, node: string): void {
-  nodes.servers.delete(node);
-  for (const name of ['db-position', 'replication-db']) rmSync(`${nodes.work}/${name}@${node}`, { force: true });
-}
-
-const compare = (nodes: MariadbNodes, node: string) =>
-  nodes.act(node, ({ driver }, _observed, { record }) =>
-    driver.compare('a', { record, isMember: true, isSynchronized: false }),
-  );
+import { compare, createFiles, lose, replicating } from './mariadb-situations.ts';
 
 test('a standby applies its relay log before it is promoted, even if its SQL thread was stopped', async () => {
   const nodes = await replicating('b');
@@ -91,7 +66,7 @@ test('a new primary acknowledges nothing until its term is recorded', async () =
 test('a demotion fails the commits that wait, and lets no standby confirm later ones', async () => {
   const nodes = await replicating('b');
   const a = nodes.server('a');
-  a.connect('app');
+  for (const _ of ['leader', 'follower', 'follower']) a.connect('app');
   await nodes.act('a', (member, observed) => demote(member, observed, 0));
   expect(a).toMatchObject({ isReadOnly: true, waitsForStandby: true, hasAcknowledgedAlone: false });
   expect(a.connections.size).toBe(0);
@@ -149,7 +124,6 @@ test('a standby is in sync only when it has the writes that the primary acknowle
 test('a standby that is no longer a voter loses its account and its connection', async () => {
   const nodes = await replicating('b', 'c');
   lose(nodes, 'c');
-  rmSync(`${nodes.work}/run-a/mariadb-db/in-sync.c`);
   await nodes.act('a', tendPrimary);
   const { accounts, connections } = nodes.server('a');
   expect([...accounts, ...connections.values()]).toEqual(['systole_replica_b', 'systole_replica_b']);
@@ -168,24 +142,18 @@ test("a server that has run outside the cluster has no position, and does not ma
   expect(nodes.get('db-position@b')).toMatch(/^0 /u);
 });
 
-function createFiles(directory: string, files: Readonly<Record<string, string>>): void {
-  for (const [path, text] of Object.entries(files)) {
-    mkdirSync(dirname(`${directory}/${path}`), { recursive: true });
-    writeFileSync(`${directory}/${path}`, text);
-  }
-}
-
 test('a standby that was written to gets a copy, and keeps its former data and the files of others', async () => {
   const nodes = await replicating('b');
   const data = `${nodes.work}/b`;
   nodes.server('b').log.set(nodes.server('b').id, 11);
+  nodes.server('b').ownStatements.push('flush privileges', 'DROP TABLE orders');
   await nodes.act('b', tendStandby);
   expect(nodes.get('replication-db@b')).toMatch(/copy/u);
   createFiles(data, { 'mysql/old': '', 'shop/old': '', ibdata1: '', 'server.pem': '', [`.systole/${unverified}`]: '' });
   createFiles(`${data}/.systole/ready`, { 'mysql/new': '', '.position': `bin.000001\t4\t0-${lineage}-10` });
   await nodes.use('b', installCopy);
   const files = globSync('{,.systole/}**/{old,new,ibdata1,server.pem,unverified}', { cwd: data });
-  expect(files.map((path) => path.replace(/^\.systole\/kept-\w+/u, 'kept')).toSorted()).toEqual([
+  expect(files.map((path) => path.replace(/^\.systole\/kept-\w+-writes/u, 'kept')).toSorted()).toEqual([
     'kept/ibdata1',
     'kept/mysql/old',
     'kept/shop/old',
@@ -252,18 +220,15 @@ test.each([
   expect(await nodes.use('a', (server) => server.exitCause())).toContain(cause);
 });
 
-/** The first primary has ended at 10, and the second has written up to 20. The log before 5 has expired. */
+/** The first primary has ended at 10, and the second has written up to 20. */
 test.each([
   ['a prefix', '0-1-8', 'contained'],
   ['the same data', '0-1-10,0-2-20', 'contained'],
   ['a commit that the new primary never received', '0-1-11', 'diverged'],
   ['a write of its own', '0-1-10,0-7-11', 'diverged'],
   ['a write in another domain', '0-1-10,1-1-1', 'diverged'],
-  ['data from before the oldest log', '0-1-4', 'expired'],
 ])('a primary judges a server with %s', (_name, own, relation) => {
-  expect(relationTo(parseGtids(own), { state: parseGtids('0-1-10,0-2-20'), purged: parseGtids('0-1-5') })).toBe(
-    relation,
-  );
+  expect(isContained(parseGtids(own), parseGtids('0-1-10,0-2-20'))).toBe(relation === 'contained');
 });
 
 test('transactions of an unrecorded promotion, or on a standby, do not count for the position', () => {

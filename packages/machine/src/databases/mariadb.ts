@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SystoleError } from '@systole/kernel';
 import { describeProcesses } from '@systole/linux/processes/living-processes';
 import { accounts, isOperatorsAccount } from '@systole/ra/mariadb/accounts';
+import { systemDatabases, weakTableQueries } from '@systole/ra/mariadb/inspection';
 import { isListening } from '@systole/ra/mariadb/socket';
 import { type Layout, layoutOf, readSettings, type Settings, unverified } from '@systole/ra/mariadb/settings';
 import { type MariadbOptions, parseOptions } from '@systole/ra/replication/mariadb-options';
@@ -17,17 +18,12 @@ import { installFiles, restoreFiles, sharedFiles } from './mariadb-option-files.
 const pollMs = 50;
 /** Crash recovery of a large database. */
 const startMs = 600_000;
-const systemDatabases = ['mysql', 'sys', 'performance_schema', 'information_schema'];
 
-const usersTables = `information_schema.tables WHERE table_schema NOT IN ('${systemDatabases.join("', '")}') AND table_type <> 'VIEW'`;
 const usersAccounts = `SELECT CONCAT(user, '@', host) FROM mysql.user WHERE is_role = 'N'`;
 const isRemote = `host NOT IN ('localhost', '127.0.0.1', '::1')`;
 
 const queries: Readonly<Record<Exclude<keyof RunningMariadb, 'upstreams' | 'otherDirectory'>, string>> = {
-  otherEngines: `SELECT CONCAT(table_schema, '.', table_name, ' (', IFNULL(engine, 'unreadable'), ')') FROM ${usersTables}
-    AND table_type <> 'TEMPORARY' AND NOT engine <=> 'InnoDB' ORDER BY 1`,
-  keyless: `SELECT CONCAT(table_schema, '.', table_name) FROM ${usersTables} AND table_type = 'BASE TABLE'
-    EXCEPT SELECT CONCAT(table_schema, '.', table_name) FROM information_schema.statistics WHERE non_unique = 0 ORDER BY 1`,
+  ...weakTableQueries,
   accounts: `${usersAccounts} AND ${isOperatorsAccount}`,
   open: `${usersAccounts} AND ${isRemote} AND plugin = 'mysql_native_password' AND authentication_string = ''`,
   administrators: `${usersAccounts} AND ${isOperatorsAccount} AND CONCAT('''', user, '''@''', host, '''') IN

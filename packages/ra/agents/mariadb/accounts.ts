@@ -5,6 +5,8 @@ import type { Layout } from './settings.ts';
 export const accounts = {
   agent: 'systole_agent',
   backup: 'systole_backup',
+  /** Tests the primary, with the privileges of an application. */
+  check: 'systole_check',
   /** Reads the position of another node's server. */
   monitor: 'systole_monitor',
   /** Followed by a node's name. The primary has one for each voter. */
@@ -18,27 +20,56 @@ export const isOperatorsAccount = `user NOT IN ('', 'root', 'mysql', 'mariadb.sy
 export const passwordFor = (account: keyof typeof accounts, secret: string): string =>
   `Aa1-Bb2_${createHmac('sha256', secret).update(account).digest('base64url').slice(0, 24)}`;
 
+const checkName = 'mysql.systole_check';
+
+/** The first row is replicated, and the second is not. */
+export const checkTable: { readonly name: string; readonly statements: readonly string[] } = {
+  name: checkName,
+  statements: [
+    `CREATE TABLE IF NOT EXISTS ${checkName} (id INT PRIMARY KEY, checks BIGINT) ENGINE = InnoDB`,
+    `INSERT IGNORE INTO ${checkName} VALUES (1, 0)`,
+  ],
+};
+
+const localAccount = (
+  account: keyof typeof accounts,
+  secret: string,
+  grant: string,
+  option = '',
+): readonly string[] => [
+  `CREATE OR REPLACE USER '${accounts[account]}'@'localhost' IDENTIFIED BY '${passwordFor(account, secret)}' PASSWORD EXPIRE NEVER`,
+  `GRANT ${grant} TO '${accounts[account]}'@'localhost'${option}`,
+];
+
+/** Creates what the monitor needs to test a primary. */
+export const checkStatements = (secret: string): readonly string[] => [
+  ...checkTable.statements,
+  `INSERT IGNORE INTO ${checkName} VALUES (2, 0)`,
+  ...localAccount('check', secret, `SELECT, INSERT, UPDATE, CREATE ON ${checkName}`),
+];
+
+/** Each statement takes the account's name and its host. The first one makes it work. CONNECTION ADMIN may log in at max_connections. */
+export function remoteAccountStatements(account: 'monitor' | 'replica', secret: string): readonly string[] {
+  const privileges = account === 'replica' ? 'REPLICATION SLAVE' : 'BINLOG MONITOR, SLAVE MONITOR, CONNECTION ADMIN';
+  return [
+    `GRANT ${privileges} ON *.* TO ?@? IDENTIFIED BY '${passwordFor(account, secret)}' REQUIRE SSL`,
+    'ALTER USER ?@? PASSWORD EXPIRE NEVER ACCOUNT UNLOCK',
+    ...(account === 'monitor' ? ['GRANT SELECT (db, name, status) ON mysql.event TO ?@?'] : []),
+  ];
+}
+
 /** The statements of `--init-file`, one on each line. `gtids` is the state of a copy that starts for the first time. */
 export function initStatements(secret: string, gtids: string | undefined): string {
-  const create = (account: keyof typeof accounts, host: string, privileges: string): readonly string[] => {
-    const name = `'${accounts[account]}'@'${host}'`;
-    const tls = host === '%' ? ' REQUIRE SSL' : '';
-    return [
-      `CREATE OR REPLACE USER ${name} IDENTIFIED BY '${passwordFor(account, secret)}'${tls} PASSWORD EXPIRE NEVER`,
-      `GRANT ${privileges} ON *.* TO ${name}${account === 'agent' ? ' WITH GRANT OPTION' : ''}`,
-    ];
-  };
+  const backup = 'RELOAD, PROCESS, LOCK TABLES, BINLOG MONITOR, SLAVE MONITOR, CONNECTION ADMIN';
   return [
-    'SET SESSION sql_log_bin = 0, autocommit = 1',
+    `SET SESSION sql_log_bin = 0, autocommit = 1, sql_mode = '', sql_safe_updates = 0, sql_big_selects = 1, enforce_storage_engine = NULL`,
+    'SET SESSION TRANSACTION READ WRITE',
     ...(gtids === undefined ? [] : ['RESET MASTER', `SET GLOBAL gtid_binlog_state = '${gtids}'`]),
-    ...create('backup', 'localhost', 'RELOAD, PROCESS, LOCK TABLES, BINLOG MONITOR, SLAVE MONITOR, CONNECTION ADMIN'),
-    // CONNECTION ADMIN may log in at max_connections.
-    ...create('monitor', '%', 'BINLOG MONITOR, SLAVE MONITOR, CONNECTION ADMIN'),
-    `GRANT SELECT (db, name, status) ON mysql.event TO '${accounts.monitor}'@'%'`,
-    'CREATE TABLE IF NOT EXISTS mysql.systole_check (id INT PRIMARY KEY, checks BIGINT) ENGINE = InnoDB',
-    'INSERT IGNORE INTO mysql.systole_check VALUES (1, 0)',
+    ...localAccount('backup', secret, `${backup} ON *.*`),
+    ...remoteAccountStatements('monitor', secret).map((one) => one.replace('?@?', `'${accounts.monitor}'@'%'`)),
+    ...checkStatements(secret),
     // Last, so that the agent's login proves that all statements have succeeded.
-    ...create('agent', 'localhost', 'ALL'),
+    ...localAccount('agent', secret, 'ALL ON *.*', ' WITH GRANT OPTION'),
   ]
     .map((statement) => `${statement};\n`)
     .join('');

@@ -4,6 +4,7 @@ import { abortable, Instance } from '../../drivers/replication/instance.ts';
 import * as replication from '../../src/replication/actions.ts';
 import { wordsOf } from '../../src/replication/member.ts';
 import type { AgentAnswer, ResidentAgent } from '../../src/resident.ts';
+import { isAwaitingStandby } from './clients.ts';
 import { memberOf, observe } from './driver.ts';
 import { monitor } from './monitor.ts';
 import { acceptWrites } from './roles.ts';
@@ -24,9 +25,19 @@ async function promote(server: MariadbServer): Promise<AgentAnswer> {
   return ok;
 }
 
-async function demoteRunning(server: MariadbServer): Promise<AgentAnswer> {
-  await server.instance.perform(replication.demote(memberOf(server), await observe(server), 0));
-  return ok;
+const isStopping = ({ instance }: MariadbServer): boolean =>
+  wordsOf(instance.call.meta['notify_stop_uname']).includes(instance.self);
+
+/** Returns false if the server is to be killed instead. Its next start then removes the unconfirmed commits, which saves a full copy. */
+async function demoteRunning(server: MariadbServer): Promise<boolean> {
+  const { instance } = server;
+  const observed = await observe(server);
+  if (isStopping(server) && observed.replicas.length === 0 && (await server.processes()).some(isAwaitingStandby)) {
+    instance.marks.set('hung', '');
+    return false;
+  }
+  await instance.perform(replication.demote(memberOf(server), observed, 0));
+  return true;
 }
 
 /** A server that takes no commands can only be demoted by a restart. */
@@ -39,8 +50,7 @@ async function demote(server: MariadbServer): Promise<AgentAnswer> {
   )
     return ok;
   await stop(server);
-  if (!wordsOf(instance.call.meta['notify_stop_uname']).includes(instance.self))
-    await instance.attempt('start MariaDB again', launch(server));
+  if (!isStopping(server)) await instance.attempt('start MariaDB again', launch(server));
   return ok;
 }
 

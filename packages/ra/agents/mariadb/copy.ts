@@ -6,8 +6,9 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { type Instance, now, readOwnedFile } from '../../drivers/replication/instance.ts';
+import { type Attempt, countAttempt, limitReached } from './copy-limit.ts';
 import { completeIncoming, discarded, discardIncoming, namesIn } from './files.ts';
-import { formatGtids, parseGtids, stateOfCopy } from './gtid.ts';
+import { formatGtids, lineageOf, mergedState, parseGtids } from './gtid.ts';
 import type { MariadbServer } from './server.ts';
 
 /** A failed copy is repeated after this time. Each attempt reads all of the primary's data. */
@@ -15,7 +16,7 @@ const retryMs = 30_000;
 /** A backup blocks commits at its end, so it is abandoned if the receiver accepts no data for this long. */
 const stallMs = 10_000;
 const tcpUserTimeout = '6:18';
-const causeLengthMax = 200;
+const causeLengthMax = 130;
 
 /** The first line is the size in KiB, or an error. The last file of the stream shows that it is complete. */
 export const sendScript = (toolLogin: string): string => `
@@ -24,7 +25,9 @@ du -sk --exclude=.systole --exclude='*.[0-9][0-9][0-9][0-9][0-9][0-9]' .. 2>/dev
 mariadb-backup '${toolLogin}' --backup --stream=mbstream --target-dir="$PWD" 2>backup.log && mbstream -c send.sh
 `;
 
-/** Its last line of output is the cause of a failure. */
+const transferring = 'transferring';
+
+/** Its last line of output is the cause of a failure. The backup's own option file has the settings of its encryption. */
 const receiveScript = `cd "$0"; umask 077
 fail() { rm -rf incoming; echo "$1"; exit 1; }
 command -v mariadb-backup >/dev/null || fail 'mariadb-backup is not installed'
@@ -34,10 +37,12 @@ socat -u -b 262144 "$1" STDOUT 2>incoming/.errors | {
   case $size in *[!0-9]*) fail "$size" ;; esac
   free=$(df -Pk . | awk 'NR == 2 { print $4 }') needed=$((size + size / 10 + 32768))
   [ "$free" -gt "$needed" ] || fail "it needs $((needed / 1024)) MiB in \${PWD%/*}, but only $((free / 1024)) MiB are free"
+  echo ${transferring}
   mbstream -x -C incoming || fail "the transfer was interrupted; see $PWD/backup.log there"
 }
 rm incoming/send.sh || fail "the backup has failed; see $PWD/backup.log there"
-mariadb-backup --no-defaults --prepare --target-dir=incoming 2>prepare.log || fail "cannot prepare the backup; see $PWD/prepare.log"
+mariadb-backup --defaults-file="$PWD/incoming/backup-my.cnf" --prepare --target-dir=incoming 2>prepare.log ||
+  fail "cannot prepare the backup; see $PWD/prepare.log"
 cat incoming/*_binlog_info >incoming/.position || fail 'the backup has no binary log position'
 rm -rf incoming/.systole incoming/xtrabackup_* incoming/mariadb_backup_* incoming/backup-my.cnf
 ${completeIncoming}`;
@@ -78,8 +83,8 @@ export async function cancelCopy(server: MariadbServer): Promise<void> {
 
 export async function startCopy(server: MariadbServer, primary: string): Promise<void> {
   const { receiver, settings, layout } = server;
-  const { address, family } = await server.addressOf(primary);
-  const source = `OPENSSL:${inSocat(address)}:${settings.copyPort},pf=ip${family},connect-timeout=5,${tlsOptions(server)}`;
+  const address = await server.instance.cluster.addressOf(primary);
+  const source = `OPENSSL:${inSocat(address)}:${settings.copyPort},pf=ip${isIP(address) === 6 ? 6 : 4},connect-timeout=5,${tlsOptions(server)}`;
   receiver.createRuntime();
   receiver.marks.set('primary', primary);
   await receiver.launch(['sh', '-ec', receiveScript, layout.work, source, String(settings.copyPort)]);
@@ -90,24 +95,37 @@ export type Copy = { readonly primary: string } & (
   | { readonly state: 'failed'; readonly cause: string }
 );
 
-export async function readCopy({ receiver, layout }: MariadbServer): Promise<Copy | undefined> {
+const transferOf = ({ instance }: MariadbServer): Attempt => ({
+  kind: 'transfer',
+  cause: lineageOf(parseGtids(instance.marks.get('primary-gtids') ?? '')),
+});
+
+export async function readCopy(server: MariadbServer): Promise<Copy | undefined> {
+  const { receiver, layout } = server;
   const primary = receiver.marks.get('primary');
   if (primary === undefined) return undefined;
   if (receiver.pid !== undefined) return { primary, state: 'running' };
   if ((await namesIn(layout.work)).includes('ready')) return { primary, state: 'ready' };
-  const cause = receiver.marks.get('output')?.split('\n').at(-1) || 'the copy was interrupted';
-  return { primary, state: 'failed', cause: cause.slice(0, causeLengthMax) };
+  const last = receiver.marks.get('output')?.split('\n').at(-1);
+  const cause = last && last !== transferring ? last.slice(0, causeLengthMax) : 'the copy was interrupted';
+  const limit = await limitReached(server, transferOf(server));
+  return { primary, state: 'failed', cause: limit === undefined ? cause : `${cause}; ${limit}` };
 }
 
+/** Only an attempt that has made the primary read its data counts against the limit. */
 export async function retryCopy(server: MariadbServer, primary: string): Promise<void> {
   const { marks } = server.receiver;
-  if (!marks.has('failed')) marks.set('failed', String(now()));
-  if (now() - Number(marks.get('failed')) >= retryMs) await startCopy(server, primary);
+  if (!marks.has('failed')) {
+    if (marks.get('output')?.includes(transferring) === true) await countAttempt(server, transferOf(server));
+    marks.set('failed', String(now()));
+  }
+  if (now() - Number(marks.get('failed')) >= retryMs && (await limitReached(server, transferOf(server))) === undefined)
+    await startCopy(server, primary);
 }
 
-/** The GTID state of the copy that is ready. */
+/** The GTID state of the copy that is ready. It has only its position, so the ends of earlier lineages come from the primary's state before it. */
 export async function gtidsOfCopy({ instance, layout }: MariadbServer): Promise<string> {
   const position = parseGtids((await readOwnedFile(`${layout.work}/ready/.position`))?.split('\t')[2] ?? '');
   if (position.length === 0) throw new Error('the backup has no GTID position');
-  return formatGtids(stateOfCopy(parseGtids(instance.marks.get('primary-gtids') ?? ''), position));
+  return formatGtids(mergedState(parseGtids(instance.marks.get('primary-gtids') ?? ''), position));
 }

@@ -4,8 +4,9 @@
  */
 import { readdir } from 'node:fs/promises';
 import { byCodeUnit, ignoreCodes } from '@systole/kernel';
+import type { Kept } from '../../src/replication/rejoin.ts';
 import type { MariadbServer } from './server.ts';
-import { relayLog, unverified } from './settings.ts';
+import { relayLog, unsynced, unverified } from './settings.ts';
 
 export const keptName = (): string => `kept-${new Date().toISOString().replaceAll(/[-:]|\.\d+/gu, '')}`;
 
@@ -41,7 +42,7 @@ fi
 if [ -d installing ]; then
   find installing -mindepth 1 -maxdepth 1 ! -name '.*' -exec mv -t .. {} +
   [ ! -e installing/.gtids ] || mv installing/.gtids gtids
-  rm -f ${unverified}
+  rm -f ${unverified} ${unsynced}
   sync .. .
   rm -r installing
 fi`;
@@ -73,13 +74,40 @@ export async function prepareData(server: MariadbServer): Promise<void> {
   }
   await install(server);
   await discardIncoming(server);
+  await expireKept(server);
   if ((await namesIn(layout.directory)).some((name) => name === 'mysql' || name.startsWith('ibdata'))) return;
-  const script = `mariadb-install-db "$@" --datadir="$PWD/incoming" --tmpdir="$PWD" --skip-log-bin --skip-test-db --skip-name-resolve >install.log 2>&1 ||
+  const script = `mariadb-install-db "$@" --datadir="$PWD/incoming" --tmpdir="$PWD" --skip-log-bin --skip-test-db --skip-name-resolve \\
+  --max-join-size=18446744073709551615 --loose-skip-sql-safe-updates >install.log 2>&1 ||
   { echo "cannot create the system tables: $(grep -im 1 error install.log); see $PWD/install.log" >&2; exit 1; }
 ${completeIncoming}`;
   await server.script(script, ...settings.defaults);
   await accept(server, keptName(), undefined);
   await install(server);
+}
+
+/** How many of each kind of kept data a server has, by the end of the name. Only a whole data set is never deleted. */
+const keptMax = { '': 3, '-writes': 2, '-binlog': 10 } as const;
+
+async function keptWith({ layout }: MariadbServer, suffix: keyof typeof keptMax): Promise<readonly string[]> {
+  const pattern = new RegExp(`^kept-\\w+${suffix}$`, 'u');
+  return (await namesIn(layout.work)).filter((name) => pattern.test(name)).toSorted(byCodeUnit);
+}
+
+/** The data stays in place until the copy is complete, and is then moved aside. Returns the reason if there is no room. */
+export async function keepOldData(server: MariadbServer, kind: Kept): Promise<string | undefined> {
+  if (kind === 'dataset' && (await keptWith(server, '')).length >= keptMax[''])
+    return `it already keeps ${keptMax['']} old data sets; delete one in ${server.layout.work}`;
+  server.instance.marks.set('keep', kind === 'writes' ? '-writes' : '');
+  return undefined;
+}
+
+/** The sender deletes the oldest ones in the background when it starts. */
+async function expireKept(server: MariadbServer): Promise<void> {
+  for (const suffix of ['-writes', '-binlog'] as const)
+    for (const name of (await keptWith(server, suffix)).slice(0, -keptMax[suffix])) {
+      await server.script(`mkdir -p ${discarded}; mv "$1" ${discarded}`, name);
+      server.instance.call.log(`deleted ${server.layout.work}/${name}: only the last ${keptMax[suffix]} are kept`);
+    }
 }
 
 export async function reportKept({ instance, layout: { work } }: MariadbServer): Promise<void> {

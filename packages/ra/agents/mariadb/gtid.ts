@@ -4,7 +4,6 @@
  */
 import type { Provenance } from '../../src/replication/member.ts';
 import { type Position, termOf } from '../../src/replication/record.ts';
-import type { Relation } from '../../src/replication/rejoin.ts';
 
 export interface Gtid {
   readonly domain: number;
@@ -19,6 +18,9 @@ export type Contents = (typeof contents)[keyof typeof contents];
 /** The server IDs that the agent chooses, with an exclusive end. No ID that is derived from a host's IP address is among them. */
 export const standbyIds = [0xe000_0000, 0xf000_0000] as const;
 export const primaryIds = [0xf000_0000, 0xffff_ffff] as const;
+
+/** A standby logs an administrator's statements here, where they cannot take the sequence number of a replicated transaction. */
+export const standbyDomain = 0xe000_0000;
 
 export const isPrimaryId = (id: number): boolean => id >= primaryIds[0];
 const isStandbyId = (id: number): boolean => id >= standbyIds[0] && id < standbyIds[1];
@@ -41,6 +43,8 @@ export const formatGtids = (state: readonly Gtid[]): string =>
 /** The newest transaction of each domain. */
 const tipsOf = (state: readonly Gtid[]): ReadonlyMap<number, Gtid> =>
   new Map(ascending(state).map((gtid) => [gtid.domain, gtid]));
+
+export const sequenceIn = (state: readonly Gtid[], domain: number): number => tipsOf(state).get(domain)?.sequence ?? 0;
 
 const sumOf = (state: readonly Gtid[]): number =>
   tipsOf(state)
@@ -72,26 +76,26 @@ export const unrecordedOffset = (state: readonly Gtid[], held: Contents): number
 /** Whether the data was copied from a primary, or has been one. Otherwise the binary log may describe only a part of it. */
 export const hasLineage = (state: readonly Gtid[]): boolean => lineageOf(state) !== '';
 
-export interface PrimaryLog {
-  readonly state: readonly Gtid[];
-  /** The position before its oldest binary log. */
-  readonly purged: readonly Gtid[];
-}
-
-/** Requires a server that has a lineage. */
-export function relationTo(own: readonly Gtid[], { state, purged }: PrimaryLog): Relation {
-  const tips = tipsOf(own);
-  const isKnown = ({ domain, serverId, sequence }: Gtid): boolean =>
-    state.some((one) => one.domain === domain && one.serverId === serverId && one.sequence >= sequence);
-  if (!tips.values().every(isKnown)) return 'diverged';
-  return purged.some(({ domain, sequence }) => (tips.get(domain)?.sequence ?? 0) < sequence) ? 'expired' : 'contained';
-}
+/** Whether a primary has every transaction of a server that has a lineage. */
+export const isContained = (own: readonly Gtid[], primary: readonly Gtid[]): boolean =>
+  tipsOf(own)
+    .values()
+    .every(({ domain, serverId, sequence }) =>
+      primary.some((one) => one.domain === domain && one.serverId === serverId && one.sequence >= sequence),
+    );
 
 /** The last transactions that the primary has of the lineages in which this server has ended. */
 export const forkOf = (own: readonly Gtid[], primary: readonly Gtid[]): readonly Gtid[] =>
   primary.filter(({ domain, serverId }) => tipsOf(own).get(domain)?.serverId === serverId);
 
-/** The state of a copy. A backup has only its position, so the ends of earlier lineages come from the primary's state before it. */
-export const stateOfCopy = (earlier: readonly Gtid[], position: readonly Gtid[]): readonly Gtid[] => [
-  ...new Map(ascending([...earlier, ...position]).map((gtid) => [`${gtid.domain}-${gtid.serverId}`, gtid])).values(),
+/** The last transaction of each server in each domain. */
+export const mergedState = (a: readonly Gtid[], b: readonly Gtid[]): readonly Gtid[] => [
+  ...new Map(ascending([...a, ...b]).map((gtid) => [`${gtid.domain}-${gtid.serverId}`, gtid])).values(),
 ];
+
+/** The state of data of which only the position is known. The ends of earlier lineages come from another state, which may be newer. */
+export const stateAt = (other: readonly Gtid[], position: readonly Gtid[]): readonly Gtid[] =>
+  mergedState(
+    other.filter(({ domain, sequence }) => domain === standbyDomain || sequence < sequenceIn(position, domain)),
+    position,
+  );

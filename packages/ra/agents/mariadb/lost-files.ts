@@ -8,8 +8,6 @@ import { wordsOf } from '../../src/replication/member.ts';
 import { namesIn } from './files.ts';
 import type { MariadbServer } from './server.ts';
 
-/** The check reads every database's directory, so it runs at this interval, and takes at most a tenth of the time. */
-const checkIntervalMs = 10_000;
 /** A file is briefly absent while its table is created or renamed. The other servers have also checked theirs within this time. */
 const confirmationMs = 30_000;
 /** A longer list ends with `more`. */
@@ -48,16 +46,11 @@ const attributeOf = ({ instance }: MariadbServer): string => `${instance.resourc
 export async function checkFiles(server: MariadbServer): Promise<void> {
   const { marks, cluster } = server.instance;
   const began = now();
-  if (began < Number(marks.get('file-check-due') ?? 0)) return;
-  try {
-    const [missing, known] = [await missingFiles(server), deadlinesOf(server)];
-    const [listed, deadline] = [missing.slice(0, filesMax), marks.has('starting') ? began : began + confirmationMs];
-    marks.set('missing-files', JSON.stringify(listed.map((file) => [file, known.get(file) ?? deadline])));
-    const words = missing.length > filesMax ? [...listed, more] : listed;
-    if (cluster.isAvailable) await cluster.setValue(attributeOf(server), words.join(' ') || none);
-  } finally {
-    marks.set('file-check-due', String(now() + checkIntervalMs + 9 * (now() - began)));
-  }
+  const [missing, known] = [await missingFiles(server), deadlinesOf(server)];
+  const [listed, deadline] = [missing.slice(0, filesMax), marks.has('starting') ? began : began + confirmationMs];
+  marks.set('missing-files', JSON.stringify(listed.map((file) => [file, known.get(file) ?? deadline])));
+  const words = missing.length > filesMax ? [...listed, more] : listed;
+  if (cluster.isAvailable) await cluster.setValue(attributeOf(server), words.join(' ') || none);
 }
 
 export async function withdrawLostFiles(server: MariadbServer): Promise<void> {

@@ -4,7 +4,7 @@
 <version>1.1</version>
 <longdesc lang="en">Runs a MariaDB server with semi-synchronous replication, in a promotable clone with notify=true. Only a standby that
 has every acknowledged write is promoted. A new standby receives a copy of the data, and a former primary rejoins automatically. The agent
-creates its own accounts, and connects to the other servers by node name, with TLS. Use "systole mariadb setup" to configure it.</longdesc>
+creates its own accounts, and connects to the other servers at their cluster addresses, with TLS. Use "systole mariadb setup" to configure it.</longdesc>
 <shortdesc lang="en">replicated MariaDB that loses no acknowledged write</shortdesc>
 <parameters>
 <parameter name="credentials" required="1">
@@ -33,7 +33,7 @@ creates its own accounts, and connects to the other servers by node name, with T
 <content type="integer" default="4444"/>
 </parameter>
 <parameter name="strict" reloadable="1">
-<longdesc lang="en">If true, a primary without a standby refuses writes instead of continuing alone.</longdesc>
+<longdesc lang="en">If true, a primary without a standby refuses writes instead of continuing alone, and a standby syncs each commit before it confirms it.</longdesc>
 <shortdesc lang="en">never write without a standby</shortdesc>
 <content type="boolean" default="false"/>
 </parameter>

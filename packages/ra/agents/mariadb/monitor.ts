@@ -1,27 +1,32 @@
 /** The monitor of `ocf:systole:mariadb`. */
 import { exitCode } from '@systole/kernel';
-import { fullDisk, messageOf, now } from '../../drivers/replication/instance.ts';
+import { fullDisk, now } from '../../drivers/replication/instance.ts';
 import { reportLags } from '../../drivers/replication/lags.ts';
+import { hasLostLog, renewLineage } from '../../src/replication/actions.ts';
 import { scores, type Server, type Steps, type View } from '../../src/replication/member.ts';
 import { tendPrimary, tendUnreadablePrimary } from '../../src/replication/primary.ts';
 import { tendStandby } from '../../src/replication/standby.ts';
 import type { AgentAnswer } from '../../src/resident.ts';
+import { accounts } from './accounts.ts';
+import { isAwaitingStandby, waitsForStandbys } from './clients.ts';
+import { checkCommit, diskFailure } from './commit-check.ts';
+import { countAttempt } from './copy-limit.ts';
 import { gtidsOfCopy, readCopy, retryCopy, startSender } from './copy.ts';
 import { memberOf, observe } from './driver.ts';
+import { enforcePrimarySettings, enforceStandbySettings } from './durability.ts';
 import { copyEventStatus } from './events.ts';
 import { accept, discarded, keptName, reportKept } from './files.ts';
-import { retryLink } from './link.ts';
-import { checkFiles, lostFilesHeldBy } from './lost-files.ts';
-import { acceptWrites, makeReadOnly } from './roles.ts';
+import { inspect } from './inspection.ts';
+import { retryLink, slaveStatus } from './link.ts';
+import { lostFilesHeldBy } from './lost-files.ts';
+import { acceptWrites, holdWrites, releaseWrites } from './roles.ts';
 import { isClient, type MariadbServer, nodeOf } from './server.ts';
-import { codeOf, NoResponse } from './session.ts';
+import { NoResponse } from './session.ts';
 import { advanceStart, awaitStart, hasOtherServer, launch } from './start.ts';
 import { terminate, withdrawState } from './stop.ts';
 
 /** How long a server has to shut down before its data is replaced. */
 const shutdownMs = 10_000;
-/** A server whose write is late is only slow if it writes anything else within this time. */
-const progressMs = 1000;
 
 /** A server keeps running while the cluster is unavailable. */
 function update<Result>(
@@ -69,48 +74,26 @@ async function exited(server: MariadbServer): Promise<AgentAnswer> {
   return { code: exitCode.notRunning, reason: await server.exitCause() };
 }
 
-async function isWriting({ instance, local }: MariadbServer): Promise<boolean> {
-  const read = async (): Promise<string> =>
-    JSON.stringify(
-      await local.query(`SHOW GLOBAL STATUS WHERE variable_name IN ('Innodb_lsn_flushed', 'Innodb_data_written')`),
-    );
-  const before = await read();
-  await instance.sleep(progressMs);
-  return before !== (await read());
-}
-
-/** Commits a row that is not replicated. A backup's lock is no failure. */
-async function writeFailure(server: MariadbServer): Promise<string | undefined> {
-  const sql =
-    'SET STATEMENT lock_wait_timeout = 0, innodb_lock_wait_timeout = 0 FOR UPDATE mysql.systole_check SET checks = checks + 1';
-  const [result] = await Promise.allSettled([server.local.query(sql)]);
-  if (result.status === 'fulfilled') return undefined;
-  const error: unknown = result.reason;
-  if (codeOf(error) === 'ER_LOCK_WAIT_TIMEOUT' || codeOf(error) === 'ER_NO_SUCH_TABLE') return undefined;
-  if (!(error instanceof NoResponse)) return `MariaDB refuses writes: ${messageOf(error)}`;
-  const { settings, layout } = server;
-  return (await isWriting(server))
-    ? undefined
-    : `MariaDB cannot commit within ${settings.responseMs / 1000} s; check the disk of ${layout.directory}`;
-}
+const isWritable = async ({ local }: MariadbServer): Promise<boolean> =>
+  ['0', 'OFF'].includes(await local.value('@@read_only'));
 
 /**
  * Commits that wait indefinitely would use up all connections, and block the backup that a new standby needs. After `max_lag`, the
  * server therefore refuses writes instead. Returns whether it does.
  */
 async function refuseUnprotected(server: MariadbServer, { replicas }: Server): Promise<boolean> {
-  const { instance, local, settings } = server;
+  const { instance, settings } = server;
   const { marks } = instance;
-  if (replicas.length > 0 || (await local.value('@@rpl_semi_sync_master_enabled')) === '0') {
+  if (replicas.length > 0 || !(await waitsForStandbys(server))) {
     if (marks.has('unprotected')) await acceptWrites(server);
     return false;
   }
   if (!marks.has('unprotected')) marks.set('unprotected', String(now()));
   if (now() - Number(marks.get('unprotected')) < settings.maxLagMs) return false;
-  await makeReadOnly(server);
   // Administrators can still write.
-  if ((await local.row(`SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_master_wait_sessions'`))['Value'] !== '0')
-    await server.disconnect((row) => isClient(row) && row['command'] !== 'Sleep' && row['user'] !== 'systole_backup');
+  if (!(await isWritable(server)) && !(await server.processes()).some(isAwaitingStandby)) return true;
+  await holdWrites(server, (row) => isClient(row) && row['user'] !== accounts.backup);
+  await releaseWrites(server);
   return true;
 }
 
@@ -124,20 +107,34 @@ async function hasForeignVoter(server: MariadbServer): Promise<boolean> {
   return voters > own.length && (await senders()).every(({ id }) => before.some((row) => row['id'] === id));
 }
 
-async function monitorPrimary(server: MariadbServer, observed: Server): Promise<AgentAnswer> {
+/** After `RESET MASTER`, the standbys cannot continue, and would confirm nothing. */
+async function withUsableLog(server: MariadbServer, observed: Server): Promise<Server> {
+  const { instance } = server;
+  if (!hasLostLog(memberOf(server), observed)) return observed;
+  instance.call.log('the binary log has been reset, so the standbys need new copies');
+  await instance.perform(renewLineage(memberOf(server)));
+  return await observe(server);
+}
+
+async function monitorPrimary(server: MariadbServer, found: Server): Promise<AgentAnswer> {
   const { instance, settings } = server;
   if (!instance.marks.has('promoted'))
     return { code: exitCode.failedPromoted, reason: 'this standby was promoted outside the cluster' };
+  const observed = await withUsableLog(server, found);
   const surveyedAt = now();
   if (await update(server, (view) => tendPrimary(memberOf(server), observed, view)))
     await reportLags(instance, memberOf(server), surveyedAt);
   await instance.attempt('listen for full copies', startSender(server));
-  const failure = await writeFailure(server);
+  await instance.attempt('check the settings', enforcePrimarySettings(server));
+  const isRefusing = await instance.attempt('check for a standby', refuseUnprotected(server, observed));
+  const { hasCommitted, problem } = await checkCommit(server);
+  const failure = hasCommitted ? undefined : await diskFailure(server);
   if (failure !== undefined) return await cannotWrite(server, failure);
-  if (await instance.attempt('check for a standby', refuseUnprotected(server, observed))) {
+  if (isRefusing === true) {
     const until = settings.isStrict ? 'connects (strict mode)' : 'reconnects, or its node has been fenced';
     return degraded(server, `unavailable: MariaDB refuses writes until a standby ${until}`);
   }
+  if (problem !== undefined) return degraded(server, `unavailable: ${problem}`);
   const [held] = (await instance.attempt('compare the lost files', lostFilesHeldBy(server))) ?? [];
   if (held !== undefined) {
     const [node, file] = held;
@@ -154,7 +151,9 @@ async function monitorPrimary(server: MariadbServer, observed: Server): Promise<
 export async function installCopy(server: MariadbServer): Promise<AgentAnswer> {
   const { instance, layout } = server;
   const gtids = await gtidsOfCopy(server);
-  const target = instance.marks.has('keep') ? keptName() : discarded;
+  const [suffix, cause] = [instance.marks.get('keep'), instance.marks.get('repair')];
+  const target = suffix === undefined ? discarded : keptName() + suffix;
+  if (cause !== undefined) await countAttempt(server, { kind: 'repair', cause });
   await terminate(server, target === discarded ? 0 : now() + shutdownMs);
   await accept(server, target, gtids);
   await launch(server);
@@ -174,9 +173,15 @@ async function monitorStandby(server: MariadbServer, observed: Server): Promise<
   if (copy?.state === 'ready') return await installCopy(server);
   if (copy?.state === 'failed') await instance.attempt('copy the data', retryCopy(server, copy.primary));
   const maintain = async (): Promise<void> => {
-    if (['0', 'OFF'].includes(await server.local.value('@@read_only'))) await makeReadOnly(server);
-    if (tended.link === 'down') await retryLink(server);
-    else await copyEventStatus(server, tended.upstream ?? '');
+    if (await isWritable(server))
+      await server.change('SET STATEMENT lock_wait_timeout = 1 FOR SET GLOBAL read_only = ON');
+    if (!tended.upstream || tended.isCopying || !instance.marks.has('following')) return;
+    await enforceStandbySettings(server);
+    // The next monitor sets up the link again.
+    const host = (await slaveStatus(server.local))?.['Master_Host'];
+    if (host !== (await instance.cluster.addressOf(tended.upstream))) instance.marks.delete('following');
+    else if (tended.link === 'down') await retryLink(server);
+    else await copyEventStatus(server, tended.upstream);
   };
   await instance.attempt('maintain the standby', maintain());
   return ok;
@@ -195,7 +200,7 @@ export async function monitor(server: MariadbServer): Promise<AgentAnswer> {
     const observed = await observe(server);
     marks.delete('hung');
     if (cluster.isAvailable) await instance.attempt('report the kept data', reportKept(server));
-    if (!marks.has('starting')) await instance.attempt('check the files of the tables', checkFiles(server));
+    if (!marks.has('starting')) await inspect(server, observed.isPrimary);
     const answer = await (observed.isPrimary ? monitorPrimary : monitorStandby)(server, observed);
     return verdict ?? answer;
   } catch (error) {

@@ -16,9 +16,11 @@ cp $logs rewound.new || { rm -r rewound.new; exit 1; }
 sync rewound.new/* rewound.new; mv rewound.new rewound; sync .
 echo saved`;
 
+/** The monitor's own commits are not worth keeping. */
 const extractScript = `
 mariadb-binlog --no-defaults --skip-gtid-strict-mode --verbose --start-position="$2" rewound/* >rewound.sql
-if grep -q '^#.*[[:space:]]GTID [0-9]' rewound.sql; then
+! grep -q '^# *Encryption scheme' rewound.sql || { echo 'they are encrypted' >&2; exit 1; }
+if [ "$(grep -c '^#.*[[:space:]]GTID [0-9]' rewound.sql)" -gt "$(grep -c '^### UPDATE .mysql...systole_check.$' rewound.sql)" ]; then
   mkdir "$1"; mv rewound.sql "$1/transactions.sql"; sync "$1"/* "$1" .; echo kept
 fi
 rm -rf rewound rewound.sql`;

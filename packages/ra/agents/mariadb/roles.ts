@@ -1,17 +1,18 @@
 /** Changes a server's role, and the gate of a primary. MariaDB cannot name its voters, so each one has an account of its own. */
 import { randomInt } from 'node:crypto';
 import type { Gate } from '../../src/replication/standbys.ts';
-import { accounts, passwordFor } from './accounts.ts';
+import { accounts } from './accounts.ts';
+import { blockCommits, disconnectClients } from './clients.ts';
+import { syncEverything } from './durability.ts';
 import { isUnverified } from './files.ts';
-import { isPrimaryId, primaryIds, standbyIds } from './gtid.ts';
-import { replayRelayLog } from './link.ts';
+import { isPrimaryId, primaryIds, standbyDomain, standbyIds } from './gtid.ts';
+import { abandonRelayLog } from './link.ts';
+import { allowRemoteLogin } from './remote-accounts.ts';
 import { keepRewoundLogs } from './rewind.ts';
-import { isClient, type MariadbServer, nodeOf } from './server.ts';
-import { codeOf, type Row } from './session.ts';
+import { type MariadbServer, nodeOf } from './server.ts';
+import type { Row } from './session.ts';
 import { semiSyncTimeoutMs, unverified } from './settings.ts';
 
-/** Running statements get this long to finish before their clients are disconnected. */
-const graceMs = 200;
 const killPollMs = 5;
 
 export const newStandbyId = (): number => randomInt(...standbyIds);
@@ -19,28 +20,42 @@ export const newStandbyId = (): number => randomInt(...standbyIds);
 const waitForStandbys = `SET GLOBAL rpl_semi_sync_master_timeout = ${semiSyncTimeoutMs}, GLOBAL rpl_semi_sync_master_wait_no_slave = ON,
   GLOBAL rpl_semi_sync_master_wait_point = AFTER_SYNC, GLOBAL rpl_semi_sync_master_enabled = ON`;
 
-/** The setting waits for commits that may be waiting for a standby, so their clients are disconnected meanwhile. */
-export async function makeReadOnly(server: MariadbServer): Promise<void> {
-  using other = server.openLocal();
-  const setting = other.query('SET GLOBAL read_only = ON').then(() => true);
-  // Otherwise a failure during a disconnection would be an unhandled rejection.
-  const settled = Promise.allSettled([setting]).then(() => true);
-  for (let ms = graceMs; !(await Promise.race([settled, server.instance.sleep(ms)])); ms = killPollMs)
-    await server.disconnect(isClient);
-  await setting.catch(async (error: unknown) => {
-    if (codeOf(error) !== 'ER_CON_COUNT_ERROR' || (await server.disconnect(isClient)) === 0) throw error;
-    await makeReadOnly(server);
-  });
+const isPrimary = async ({ local }: MariadbServer): Promise<boolean> =>
+  isPrimaryId(Number(await local.value('@@global.server_id')));
+
+/** Makes the server read-only. Until `releaseWrites` or the end of the action, administrators cannot write either. */
+export async function holdWrites(server: MariadbServer, isVictim?: (row: Row) => boolean): Promise<void> {
+  server.commitLock ??= await blockCommits(server, isVictim);
+  await server.commitLock.query('SET GLOBAL read_only = ON');
 }
 
-/** An administrator can write despite `read_only`. Commits therefore keep waiting for a standby, and none is connected. */
+export async function releaseWrites(server: MariadbServer): Promise<void> {
+  using lock = server.commitLock;
+  server.commitLock = undefined;
+  await lock?.query('UNLOCK TABLES');
+}
+
+/** The account stays, so the standby can connect again. */
+async function disconnectReplicas(server: MariadbServer, isUnwanted: (row: Row) => boolean): Promise<number> {
+  const senders = (await server.processes()).filter((row) => nodeOf(row) !== undefined && isUnwanted(row));
+  await server.kill(senders);
+  return senders.length;
+}
+
+/**
+ * An administrator can write despite `read_only`, so new sessions get read-only transactions. If one overrides that too, its commit
+ * waits for a standby, and none is connected.
+ */
 export async function resign(server: MariadbServer): Promise<void> {
-  if (!isPrimaryId(Number(await server.local.value('@@global.server_id')))) return;
-  if (server.layout.runsEvents) await server.change('SET GLOBAL event_scheduler = OFF');
-  await makeReadOnly(server);
+  if (!(await isPrimary(server))) return;
+  await holdWrites(server);
+  await server.change('SET GLOBAL TRANSACTION READ ONLY');
   await server.change(waitForStandbys);
-  await server.change('SET GLOBAL server_id = ?', newStandbyId());
-  await server.disconnect((row) => isClient(row) || nodeOf(row) !== undefined);
+  await server.change('SET GLOBAL server_id = ?, GLOBAL gtid_domain_id = ?', newStandbyId(), standbyDomain);
+  await disconnectClients(server);
+  await disconnectReplicas(server, () => true);
+  await releaseWrites(server);
+  if (server.layout.runsEvents) await server.change('SET GLOBAL event_scheduler = OFF');
 }
 
 export async function acceptWrites(server: MariadbServer): Promise<void> {
@@ -48,17 +63,32 @@ export async function acceptWrites(server: MariadbServer): Promise<void> {
   server.instance.marks.delete('unprotected');
 }
 
+/** What remains of an erased log could be mistaken for the transactions that the standbys have, so it is erased too. */
+async function eraseLineage(server: MariadbServer): Promise<void> {
+  await holdWrites(server);
+  await disconnectClients(server);
+  await releaseWrites(server);
+  await setGate(server, { admitted: [], required: 1 });
+  await server.change('RESET MASTER');
+}
+
 /** The first transaction of the lineage cannot wait for a standby. Existing sessions would keep the old server ID. */
 export async function takeOver(server: MariadbServer): Promise<void> {
   const id = randomInt(...primaryIds);
-  await server.disconnect(isClient);
+  if (await isPrimary(server)) await eraseLineage(server);
+  await server.change('SET GLOBAL TRANSACTION READ WRITE');
+  await disconnectClients(server);
   await keepRewoundLogs(server);
-  await replayRelayLog(server);
+  await abandonRelayLog(server);
+  await syncEverything(server);
   if (await isUnverified(server)) await server.script(`rm ${unverified}; sync .`);
-  await server.change('SET GLOBAL rpl_semi_sync_master_enabled = OFF, SESSION server_id = ?', id);
+  await server.change(
+    'SET GLOBAL rpl_semi_sync_master_enabled = OFF, SESSION server_id = ?, SESSION gtid_domain_id = 0',
+    id,
+  );
   await server.change('SET STATEMENT sql_log_bin = 1 FOR DROP TABLE IF EXISTS mysql.systole_promotion');
-  await server.change(`${waitForStandbys}, GLOBAL server_id = ?`, id);
-  await server.disconnect(isClient);
+  await server.change(`${waitForStandbys}, GLOBAL server_id = ?, GLOBAL gtid_domain_id = 0`, id);
+  await disconnectClients(server);
   await acceptWrites(server);
 }
 
@@ -67,13 +97,9 @@ export async function setGate(server: MariadbServer, { admitted, required }: Gat
   const { local, instance } = server;
   await server.change(required > 0 ? waitForStandbys : 'SET GLOBAL rpl_semi_sync_master_enabled = OFF');
   const isExcluded = (row: Row): boolean => nodeOf(row) !== undefined && !admitted.includes(nodeOf(row) ?? '');
-  const existing = await local.query(`SELECT user AS user FROM mysql.global_priv WHERE host = '%'`);
-  for (const row of existing.filter(isExcluded)) await server.change(`DROP USER ?@'%'`, row['user'] ?? '');
-  for (const node of admitted)
-    await server.change(
-      `GRANT REPLICATION SLAVE ON *.* TO ?@'%' IDENTIFIED BY ? REQUIRE SSL`,
-      accounts.replica + node,
-      passwordFor('replica', server.secret),
-    );
-  while ((await server.disconnect(isExcluded)) > 0) await instance.sleep(killPollMs);
+  const existing = await local.query('SELECT user AS user, host AS host FROM mysql.global_priv');
+  for (const { user, host } of existing.filter(isExcluded))
+    await server.change('DROP USER ?@?', user ?? '', host ?? '');
+  for (const node of admitted) await allowRemoteLogin(server, 'replica', accounts.replica + node, existing);
+  while ((await disconnectReplicas(server, isExcluded)) > 0) await instance.sleep(killPollMs);
 }

@@ -1,7 +1,7 @@
 /** The MariaDB server of this node during one action: its sessions, its files and its helper processes. */
-import type { LookupAddress } from 'node:dns';
-import { lookup } from 'node:dns/promises';
 import { ignoreCodes } from '@systole/kernel';
+import { connectionCutter } from '@systole/linux/native/accepted-connections';
+import { describeProcesses } from '@systole/linux/processes/living-processes';
 import { readCredentials } from '../../drivers/replication/credentials.ts';
 import { fullDisk, type Instance, messageOf, readOwnedFile } from '../../drivers/replication/instance.ts';
 import { accounts, passwordFor } from './accounts.ts';
@@ -15,7 +15,14 @@ const changeMs = 3000;
 const logLinesMax = 40;
 const causeLengthMax = 200;
 
-const prelude = `SET SESSION autocommit = 1, sql_mode = '', max_statement_time = 0`;
+/** Every session variable that the agent's statements depend on, because the option files may change any default. */
+const variables = `SET SESSION autocommit = 1, completion_type = 0, sql_mode = '', max_statement_time = 0, sql_safe_updates = 0, sql_big_selects = 1,
+  sql_select_limit = 18446744073709551615, sql_auto_is_null = 0, old_mode = '', lock_wait_timeout = 86400, wait_timeout = 3600,
+  idle_transaction_timeout = 0, max_session_mem_used = 9223372036854775807, NAMES utf8mb4`;
+const unlogged = [
+  `${variables}, SESSION sql_log_bin = 0, enforce_storage_engine = NULL`,
+  'SET SESSION TRANSACTION READ WRITE',
+];
 
 export const nodeOf = (row: Row): string | undefined =>
   row['user']?.startsWith(accounts.replica) === true ? row['user'].slice(accounts.replica.length) : undefined;
@@ -33,6 +40,8 @@ export class MariadbServer implements Disposable {
   readonly sender: Instance;
   /** Fetches a full copy. */
   readonly receiver: Instance;
+  /** The session that holds the global read lock, which ends with the action at the latest. */
+  commitLock: Session | undefined;
   #local: Session | undefined;
 
   constructor(instance: Instance, settings: Settings) {
@@ -44,6 +53,8 @@ export class MariadbServer implements Disposable {
 
   [Symbol.dispose](): void {
     this.#local?.[Symbol.dispose]();
+    this.commitLock?.[Symbol.dispose]();
+    this.commitLock = undefined;
   }
 
   get layout(): Layout {
@@ -67,29 +78,31 @@ export class MariadbServer implements Disposable {
     return (this.#local ??= this.openLocal());
   }
 
-  openLocal(): Session {
-    const target = {
-      address: { path: this.layout.socket },
-      login: { user: accounts.agent, password: passwordFor('agent', this.secret) },
-      prelude: `${prelude}, sql_log_bin = 0`,
-      timeoutMs: this.settings.responseMs,
-    };
+  #openSocket(account: 'agent' | 'check', prelude: readonly string[]): Session {
+    const login = { user: accounts[account], password: passwordFor(account, this.secret) };
+    const target = { address: { path: this.layout.socket }, login, prelude, timeoutMs: this.settings.responseMs };
     return new Session(target, this.instance.call.signal);
   }
 
-  /** The certificate names no node, so only its issuer is verified. */
-  async openPeer(host: string): Promise<Session> {
-    const { work, port } = this.layout;
-    const ssl = { ca: (await readOwnedFile(`${work}/trusted.pem`)) ?? '', rejectUnauthorized: true };
-    const login = { user: accounts.monitor, password: passwordFor('monitor', this.secret), ssl };
-    return new Session(
-      { address: { host, port }, login, prelude, timeoutMs: peerResponseMs },
-      this.instance.call.signal,
-    );
+  openLocal(): Session {
+    return this.#openSocket('agent', unlogged);
   }
 
-  addressOf(node: string): Promise<LookupAddress> {
-    return lookup(node);
+  /** It has no privilege that an application lacks, and its statements are replicated. */
+  openOrdinary(): Session {
+    return this.#openSocket('check', [variables]);
+  }
+
+  async openPeer(node: string): Promise<Session> {
+    const { work, port } = this.layout;
+    const target = {
+      address: { host: await this.instance.cluster.addressOf(node), port },
+      login: { user: accounts.monitor, password: passwordFor('monitor', this.secret) },
+      trusted: (await readOwnedFile(`${work}/trusted.pem`)) ?? '',
+      prelude: [variables],
+      timeoutMs: peerResponseMs,
+    };
+    return new Session(target, this.instance.call.signal);
   }
 
   async change(sql: string, ...values: Values): Promise<void> {
@@ -97,15 +110,26 @@ export class MariadbServer implements Disposable {
   }
 
   processes(): Promise<readonly Row[]> {
-    return this.local.query('SELECT id, user, command FROM information_schema.processlist');
+    return this.local.query('SELECT id, user, host, command, state FROM information_schema.processlist');
   }
 
-  /** `KILL QUERY` would return success to a client whose commit is waiting for a standby. Returns the number of connections. */
-  async disconnect(isUnwanted: (row: Row) => boolean): Promise<number> {
-    const unwanted = (await this.processes()).filter(isUnwanted);
-    for (const { id } of unwanted)
+  /** Killing a client can confirm the commits of others, so only `clients.ts` does that. */
+  async kill(sessions: readonly Row[]): Promise<void> {
+    for (const { id } of sessions)
       await this.change('KILL CONNECTION ?', Number(id)).catch(ignoreCodes('ER_NO_SUCH_THREAD'));
-    return unwanted.length;
+  }
+
+  /** Closes the sockets of all clients, but not those of the cluster's own `sessions` and of a full copy. */
+  async cutClients(sessions: readonly Row[]): Promise<void> {
+    const { pid } = this.instance;
+    if (pid === undefined) throw new Error('MariaDB is not running');
+    const own = sessions.filter((row) => !isClient(row)).map(({ host }) => Number(/:(\d+)$/u.exec(host ?? '')?.[1]));
+    const copying = this.sender.pid;
+    (await connectionCutter())(pid, (peer, all) =>
+      'pid' in peer
+        ? peer.pid === process.pid || describeProcesses([peer.pid]).some(({ session }) => session === copying)
+        : own.includes(peer.port) && all.filter((one) => 'port' in one && one.port === peer.port).length === 1,
+    );
   }
 
   /** Runs a shell script as the server's user, in the agent's directory. */

@@ -9,6 +9,7 @@ import {
   type MariadbOptions,
 } from '../../src/replication/mariadb-options.ts';
 import type { AgentCall } from '../../src/resident.ts';
+import { standbyDomain } from './gtid.ts';
 
 export interface Settings {
   /** The option that selects the option file, or nothing. It must be a program's first argument. */
@@ -67,6 +68,10 @@ export interface Layout {
 export const relayLog = 'systole-relay';
 /** While this file is in the agent's directory, the binary log proves nothing: the server may have run outside the cluster, without one. */
 export const unverified = 'unverified';
+/** While this file is there, a standby does not sync each write. It has the stamp of the last schema that is known to be on disk. */
+export const unsynced = 'unsynced';
+/** The server's copy of the cluster's certificate and key. AppArmor does not let it read the originals. */
+export const identity = 'identity.pem';
 const workName = '.systole';
 
 /** Debian's server logs to the journal. Its logrotate file covers `mariadb.log`. */
@@ -88,11 +93,11 @@ export function layoutOf(options: MariadbOptions): Layout {
 /** Makes commits wait for a standby indefinitely. By default, they stop waiting after 10 s. */
 export const semiSyncTimeoutMs = 4_294_967_295;
 
-/** The guarantee depends on these. */
+/** The guarantee depends on these. A standby relaxes the syncs when it begins to replicate. Small relay logs are read quickly after a restart. */
 const required =
   `--log-slave-updates --binlog-format=ROW --sync-binlog=1 --sync-relay-log=1 --innodb-flush-log-at-trx-commit=1
-  --gtid-strict-mode --gtid-domain-id=0 --skip-slave-start --read-only --relay-log=${relayLog} --relay-log-index=${relayLog}.index
-  --relay-log-purge --skip-relay-log-recovery --skip-rpl-semi-sync-master-enabled --skip-rpl-semi-sync-slave-enabled
+  --gtid-strict-mode --gtid-domain-id=${standbyDomain} --skip-slave-start --read-only --relay-log=${relayLog} --relay-log-index=${relayLog}.index
+  --max-relay-log-size=8M --relay-log-space-limit=0 --relay-log-purge --skip-relay-log-recovery --skip-rpl-semi-sync-master-enabled --skip-rpl-semi-sync-slave-enabled
   --rpl-semi-sync-master-wait-point=AFTER_SYNC --rpl-semi-sync-slave-kill-conn-timeout=1 --ssl
   --ignore-db-dirs=${workName} --ignore-db-dirs=lost+found`.split(/\s+/u);
 
@@ -100,7 +105,7 @@ const required =
 const preferred = {
   // One thread cannot apply what concurrent clients commit, and a promotion waits for the backlog.
   'slave-parallel-threads': '4',
-  // The relay log is synced after each event, and the statement's text would be one more of those.
+  // A strict standby syncs its relay log after each event, and the statement's text would be one more of those.
   'replicate-annotate-row-events': 'OFF',
   'slave-net-timeout': '10',
   'max-binlog-size': '100M',
@@ -115,7 +120,7 @@ export function serverArguments(settings: Settings, options: MariadbOptions): re
     ...settings.defaults,
     ...Object.entries(preferred).flatMap(([name, value]) => (options.has(name) ? [] : `--loose-${name}=${value}`)),
     ...(expires ? [] : ['--expire-logs-days=10']),
-    ...(options.get('ssl-cert') ? [] : [`--ssl-cert=${settings.certificate}`, `--ssl-key=${settings.key}`]),
+    ...(options.get('ssl-cert') ? [] : [`--ssl-cert=${work}/${identity}`, `--ssl-key=${work}/${identity}`]),
     ...(runsEvents ? ['--event-scheduler=OFF'] : []),
     ...required,
     `--user=${settings.user}`,

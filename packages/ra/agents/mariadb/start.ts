@@ -12,14 +12,16 @@ import type { AgentAnswer } from '../../src/resident.ts';
 import { clientOptions, initStatements } from './accounts.ts';
 import { sendScript, startSender } from './copy.ts';
 import { memberOf, observe } from './driver.ts';
+import { hasUnsyncedWrites, recoverFromPowerCut } from './durability.ts';
 import { prepareData } from './files.ts';
 import { formatGtids, parseGtids } from './gtid.ts';
-import { checkFiles } from './lost-files.ts';
+import { inspect } from './inspection.ts';
+import { trustFileOf } from './peer-trust.ts';
 import { saveLogs } from './rewind.ts';
 import { newStandbyId } from './roles.ts';
 import type { MariadbServer } from './server.ts';
 import { isRefusal } from './session.ts';
-import { isPositive, layoutOf, numericParameters, serverArguments } from './settings.ts';
+import { identity, isPositive, layoutOf, numericParameters, serverArguments } from './settings.ts';
 import { isListening } from './socket.ts';
 import { terminate } from './stop.ts';
 
@@ -67,7 +69,8 @@ async function writeFiles(server: MariadbServer, options: MariadbOptions): Promi
   const files = {
     'init.sql': initStatements(secret, gtids) + (await read(options.get('init-file'))),
     'client.cnf': clientOptions(secret, layout, settings.config),
-    'trusted.pem': (issuers.join('\n').match(/-+BEGIN CERTIFICATE-+[^-]+-+END CERTIFICATE-+/gu) ?? []).join('\n'),
+    'trusted.pem': trustFileOf(issuers),
+    [identity]: `${await read(settings.certificate)}\n${await read(settings.key)}`,
     'send.sh': sendScript(server.toolLogin),
   };
   for (const [name, text] of Object.entries(files)) await instance.writeAsUser(`${layout.work}/${name}`, text);
@@ -84,7 +87,9 @@ export async function launch(server: MariadbServer): Promise<View> {
   const layout = layoutOf(options);
   await terminate(server, 0);
   if (await isListening(layout.socket))
-    throw new Error(`another MariaDB server uses ${layout.socket}; run: systemctl mask --now mariadb mariadb.socket`);
+    throw new Error(
+      `another MariaDB server uses ${layout.socket}; run: systemctl mask --now mariadb mysql mysqld mariadb.socket`,
+    );
   const member = memberOf(server);
   await instance.perform(announceStart(member));
   instance.createRuntime();
@@ -100,7 +105,8 @@ export async function launch(server: MariadbServer): Promise<View> {
   for (const directory of new Set([layout.socket, options.get('pid-file') ?? '/'].map((path) => dirname(path))))
     if (runtimeDirectory.test(directory) && !existsSync(directory))
       await instance.run(['install', '-d', '-o', settings.user, directory]);
-  const rewinds = otherPrimary(instance, view) !== undefined && (await saveLogs(server));
+  const rewinds =
+    otherPrimary(instance, view) !== undefined && !(await hasUnsyncedWrites(server)) && (await saveLogs(server));
   if (rewinds) instance.marks.set('rewinding', '');
   const own = [`--server-id=${newStandbyId()}`, `--init-rpl-role=${rewinds ? 'SLAVE' : 'MASTER'}`];
   await instance.launch(['mariadbd', ...serverArguments(settings, options), ...own]);
@@ -131,8 +137,9 @@ export async function advanceStart(server: MariadbServer): Promise<void> {
     return;
   }
   if (existsSync(`${layout.work}/gtids`)) await server.script('rm gtids; sync .');
+  await recoverFromPowerCut(server);
   await upgradeTables(server, version.value);
-  await instance.attempt('check the files of the tables', checkFiles(server));
+  await inspect(server, false);
   for (const name of ['rewinding', 'starting']) instance.marks.delete(name);
 }
 

@@ -1,11 +1,14 @@
-/** Stops a MariaDB server. Every commit is on disk, so killing the server costs only a crash recovery. */
+/** Stops a MariaDB server. Every commit is in its files, so killing the server costs only a crash recovery. */
 import { exitCode } from '@systole/kernel';
 import { now } from '../../drivers/replication/instance.ts';
 import { reportLags } from '../../drivers/replication/lags.ts';
 import { withdraw } from '../../src/replication/actions.ts';
 import type { AgentAnswer } from '../../src/resident.ts';
+import { blockCommits, disconnectClients, waitsForStandbys } from './clients.ts';
 import { stopHelper } from './copy.ts';
 import { memberOf } from './driver.ts';
+import { forgetUnsynced } from './durability.ts';
+import { weakTablesAttribute } from './inspection.ts';
 import { withdrawLostFiles } from './lost-files.ts';
 import type { MariadbServer } from './server.ts';
 import { NoResponse } from './session.ts';
@@ -15,24 +18,32 @@ export async function withdrawState(server: MariadbServer): Promise<void> {
   if (!instance.cluster.isAvailable) return;
   await instance.perform(withdraw(memberOf(server)));
   await withdrawLostFiles(server);
+  await instance.cluster.setValue(weakTablesAttribute(server), undefined);
   await reportLags(instance, memberOf(server), now());
+}
+
+/** A shutdown kills the sessions one by one, so no commit may be waiting. */
+async function endCommits(server: MariadbServer): Promise<void> {
+  if (!(await waitsForStandbys(server))) return;
+  server.commitLock ??= await blockCommits(server);
+  await disconnectClients(server);
 }
 
 /** A server that is hung, or has not finished starting, would only delay a failover. */
 async function canShutDown(server: MariadbServer): Promise<boolean> {
   const { marks } = server.instance;
   if (marks.has('hung') || marks.has('starting')) return false;
-  const [ping] = await Promise.allSettled([server.local.value('1')]);
-  return ping.status === 'fulfilled' || !(ping.reason instanceof NoResponse);
+  const [result] = await Promise.allSettled([endCommits(server)]);
+  return result.status === 'fulfilled' || !(result.reason instanceof NoResponse || marks.has('promoted'));
 }
 
 /** Ends the server and its helpers. Returns false if it had to be killed. */
 export async function terminate(server: MariadbServer, deadline: number): Promise<boolean> {
   const { instance } = server;
   for (const helper of [server.receiver, server.sender]) await stopHelper(helper);
-  const isPatient = instance.pid !== undefined && (await canShutDown(server));
-  server[Symbol.dispose]();
+  const isPatient = deadline > 0 && instance.pid !== undefined && (await canShutDown(server));
   if (isPatient) instance.signal('SIGTERM');
+  server[Symbol.dispose]();
   if (await instance.hasExitedBy(isPatient ? deadline : 0)) return true;
   if (!(await instance.kill())) throw new Error('MariaDB is still running after SIGKILL');
   return false;
@@ -40,7 +51,10 @@ export async function terminate(server: MariadbServer, deadline: number): Promis
 
 export async function stop(server: MariadbServer): Promise<AgentAnswer> {
   const { instance } = server;
+  const isConsistent = instance.pid !== undefined && !instance.marks.has('inconsistent');
   if (!(await terminate(server, instance.shutdownDeadline()))) instance.call.log('MariaDB was killed');
+  // A shutdown syncs everything.
+  else if (isConsistent) await instance.attempt('record the shutdown', forgetUnsynced(server));
   instance.clearRuntime();
   await withdrawState(server);
   return { code: exitCode.ok };

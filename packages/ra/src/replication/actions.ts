@@ -28,15 +28,34 @@ export function* withdraw({ cluster }: Member): Steps {
   yield* cluster.report(undefined);
 }
 
+function forgetStandbys(member: Member): void {
+  const { marks } = member;
+  for (const kind of ['in-sync', 'leaving'] as const)
+    for (const node of timesOf(member, kind).keys()) marks.delete(`${kind}.${node}`);
+  for (const name of ['barrier', 'target', 'unconfirmed', 'forced']) marks.delete(name);
+}
+
+/** Whether a primary's log has been erased since its last monitor. Its standbys can neither continue nor confirm anything. */
+export const hasLostLog = ({ marks }: Member, { offset }: Server): boolean => offset < Number(marks.get('offset') ?? 0);
+
+/** A synchronous primary that has all the data, but not its log, begins a new term. Its standbys then take new copies. */
+export function* renewLineage(member: Member): Steps {
+  const { driver, marks } = member;
+  forgetStandbys(member);
+  marks.set('changing', '');
+  yield* driver.promote();
+  marks.delete('offset');
+}
+
 function* takeOver(member: Member, server: Server): Steps {
   const { self, driver, cluster, marks } = member;
   const view = yield* enterElection(member, server, yield* cluster.read());
   const isForced = yield* cluster.isForced();
   const objection = objectionIn(member, view, isForced);
   if (objection !== undefined) throw new Error(`cannot be promoted: ${objection.text}`);
-  for (const kind of ['in-sync', 'leaving'] as const)
-    for (const node of timesOf(member, kind).keys()) marks.delete(`${kind}.${node}`);
-  for (const name of ['offset', 'barrier', 'target', 'unconfirmed']) marks.delete(name);
+  forgetStandbys(member);
+  marks.delete('offset');
+  if (isForced) marks.set('forced', '');
   // A synchronous server acknowledges nothing until its term is recorded.
   const required = driver.guarantee === 'synchronous' ? 1 : 0;
   if (required > 0) marks.set('changing', ''); // a demotion may have reset the gate
@@ -122,7 +141,8 @@ function* releaseStopping(member: Member, hasStopped: boolean): Steps {
     if (hasStopped) marks.delete(`leaving.${node}`);
     else marks.set(`leaving.${node}`, String(member.now()));
   }
-  if (hasStopped) return;
+  // A synchronous primary needs two rounds to remove a voter.
+  if (hasStopped && driver.guarantee === 'asynchronous') return;
   const server = yield* driver.observe();
   if (server.isPrimary) yield* tendPrimary(member, server, yield* cluster.read());
 }

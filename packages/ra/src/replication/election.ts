@@ -1,9 +1,11 @@
-/** Decides which server may be promoted while there is no primary. */
+/** Decides which server may be promoted while there is no primary, and predicts that while there is one. */
 import { defined } from '@systole/kernel';
 import type { Announcement, Guarantee, Position, ReplicationRecord } from './record.ts';
 
 export interface Election {
   readonly guarantee: Guarantee;
+  /** A synchronous standby syncs each write before it confirms it. */
+  readonly isStrict: boolean;
   readonly record: ReplicationRecord;
   readonly announcements: ReadonlyMap<string, Announcement>;
   /** The number of servers that can start. */
@@ -65,7 +67,37 @@ function isProven(election: Election, node: string): boolean {
   return isInMemory(election, members[0]) || (members.length > 1 && voters.every((one) => isInMemory(election, one)));
 }
 
-/** Any restarted server may have lost writes, so all that could have them must be compared. */
+const hasReachedFloor = ({ term, floor }: ReplicationRecord, position: Position): boolean =>
+  position.term >= term && position.offset >= floor;
+
+/** A server that may have newer data, and has not answered. */
+function objectionToAbsence(election: Election): Objection | undefined {
+  const { members, voters } = election.record;
+  const missing = [...members, ...voters].find((node) => positionOf(election, node) === undefined);
+  return missing === undefined
+    ? undefined
+    : { text: `waiting for ${missing}, which may have newer data`, awaits: 'data' };
+}
+
+/**
+ * A standby confirms a write before it syncs it, so after a restart only the last primary's disk is known to have everything. That disk
+ * may have been restored or replaced, which one more member would show. `own` is the newest position.
+ */
+function objectionWithoutSyncs(election: Election, own: Position): Objection | undefined {
+  const { record } = election;
+  const [primary, ...standbys] = record.members;
+  const last = positionOf(election, primary);
+  if (last === undefined) return objectionToAbsence(election);
+  if (!hasReachedFloor(record, last) || own.term > last.term || own.offset > last.offset)
+    return {
+      text: `the last primary, ${primary}, has lost data, and a restarted standby may lack the last commits`,
+      awaits: 'data',
+    };
+  const isConfirmed = standbys.some((node) => positionOf(election, node)?.term === record.term);
+  return isConfirmed || standbys.length === 0 ? undefined : objectionToAbsence(election);
+}
+
+/** Any restarted server may have lost writes, so those that could have them must be compared. */
 function objectionAfterRestart(election: Election, own: Position): Objection | undefined {
   const { record, announcements, expected } = election;
   const loading = announcements.keys().find((node) => announcements.get(node) === 'loading');
@@ -77,9 +109,10 @@ function objectionAfterRestart(election: Election, own: Position): Objection | u
       text: `waiting for all ${expected} servers before the first promotion; only ${started} of them started, and another may have data`,
       awaits: 'servers',
     };
-  const missing = [...record.members, ...record.voters].find((node) => positionOf(election, node) === undefined);
-  if (missing !== undefined) return { text: `waiting for ${missing}, which may have newer data`, awaits: 'data' };
-  if (own.term >= record.term && own.offset >= record.floor) return undefined;
+  if (election.guarantee === 'synchronous' && !election.isStrict && record.members.length > 0)
+    return objectionWithoutSyncs(election, own);
+  const absence = objectionToAbsence(election);
+  if (absence !== undefined || hasReachedFloor(record, own)) return absence;
   if (election.guarantee === 'synchronous') return { text: 'it has restarted with old data', awaits: 'data' };
   return started < expected
     ? { text: 'it has restarted with old data, and a stopped replica may have newer data', awaits: 'data' }
@@ -101,5 +134,29 @@ export function objectionTo(election: Election, node: string): Objection | undef
   if (isCovered(election, node))
     return { text: `the last primary, ${primary}, has all of its data`, awaits: 'election' };
   if (newer !== undefined) return { text: `${newer} has newer data`, awaits: 'election' };
-  return isProven(election, node) ? undefined : objectionAfterRestart(election, own);
+  const objection = isProven(election, node) ? undefined : objectionAfterRestart(election, own);
+  if (objection !== undefined || election.guarantee === 'asynchronous' || own.source !== 'aof') return objection;
+  return { text: 'it cannot prove that its data matches its log', awaits: 'data' };
+}
+
+/**
+ * The election's answer to "what if the primary is lost now?": why `node` would not be promoted. The standbys' offsets are not known in
+ * advance, so they count as equal: if another one is ahead, that one is promoted instead.
+ *
+ * @param following The standbys that replicate, and whether each has every write that it is relied on for.
+ */
+export function objectionWithoutPrimary(
+  election: Election,
+  following: ReadonlyMap<string, boolean>,
+  node: string,
+): string | undefined {
+  const { term, floor, members, voters } = election.record;
+  const announcements = new Map<string, Announcement>();
+  for (const [one, isIntact] of following)
+    if (one !== members[0]) announcements.set(one, { term, offset: floor, source: isIntact ? 'memory' : 'snapshot' });
+  const objection = objectionTo({ ...election, announcements }, node);
+  const doubtful = voters.find((one) => following.get(one) !== true);
+  return objection && doubtful
+    ? `a failover would wait for ${members[0]}, because ${doubtful} has stopped or restarted since it confirmed commits`
+    : objection?.text;
 }

@@ -2,7 +2,7 @@
 import { byCodeUnit } from '@systole/kernel';
 
 /** Each change is replicated, so a growing lag is reported in growing steps. */
-function rounded(seconds: number): number {
+export function roundedLag(seconds: number): number {
   return seconds - (seconds % (seconds < 10 ? 2 : seconds < 60 ? 10 : 60));
 }
 
@@ -13,7 +13,7 @@ function rounded(seconds: number): number {
  */
 export function formatLags(sightings: ReadonlyMap<string, number>, now: number): string | undefined {
   const lags = [...sightings].flatMap(([node, at]) => {
-    const seconds = rounded(Math.round((now - at) / 1000));
+    const seconds = roundedLag(Math.round((now - at) / 1000));
     return seconds > 0 ? `${node}=${seconds}` : [];
   });
   return lags.toSorted(byCodeUnit).join(' ') || undefined;

@@ -12,6 +12,8 @@ export type Steps<Result = void> = Generator<(resume: () => void) => void, Resul
 export interface Server {
   readonly isPrimary: boolean;
   readonly isLoading: boolean;
+  /** It is loading only because it still applies what it has received, so its position is already final. */
+  readonly isApplying?: boolean;
   /** It is receiving a full copy. */
   readonly isCopying: boolean;
   readonly cannotSave: boolean;
@@ -35,12 +37,14 @@ export interface Comparison {
   readonly offset: number;
   /** Why the relation is unknown, if the operator must act. */
   readonly cause?: string;
+  /** The primary has lost something that this server may still have. */
+  readonly mayBeSoleCopy?: boolean;
 }
 
 export interface Provenance {
   readonly record: ReplicationRecord;
   readonly isMember: boolean;
-  /** Whether the server has been a primary, or in sync with one, since it started. */
+  /** Whether the server still has every write that a primary relies on it for. A restart leaves that in doubt. */
   readonly isSynchronized: boolean;
 }
 
@@ -56,10 +60,10 @@ export interface Driver {
   checkpoint(isDurable: boolean): Steps;
   /**
    * Makes the server read-only, and stops its replication. No write that is still waiting may succeed.
-   * It keeps what it has received, and is loading until it has applied that.
+   * It keeps what it has received, and is loading until it has applied that. A repeated call waits a few seconds for it.
    */
   detach(): Steps;
-  /** Applies what it has received, begins a new lineage, and accepts writes. */
+  /** Syncs its data if it is synchronous, begins a new lineage, and accepts writes. */
   promote(): Steps;
   /** Holds back writes for at most this time. */
   pauseWrites(limitMs: number): Steps;
@@ -112,7 +116,7 @@ export interface Member {
   /** The ID of the primitive. */
   readonly resource: string;
   readonly maxLagMs: number;
-  /** Whether a synchronous primary must not continue alone. */
+  /** Whether a synchronous primary must not continue alone. Its standbys then sync each write before they confirm it. */
   readonly isStrict: boolean;
   /** The operation's meta attributes, with the lists of a notification. */
   readonly meta: Readonly<Record<string, string>>;
@@ -129,7 +133,7 @@ export const scores = { primary: 1000, standby: 100, never: -Infinity } as const
 
 export const wordsOf = (text: string | undefined): readonly string[] => text?.match(/\S+/gu) ?? [];
 
-/** The other nodes that could be promoted now. */
+/** The other nodes whose servers have the current data. */
 export const standbysInSync = ({ self }: Pick<Member, 'self'>, { reports }: View): readonly string[] =>
   [...reports].filter(([node, state]) => node !== self && state.startsWith('in-sync')).map(([node]) => node);
 

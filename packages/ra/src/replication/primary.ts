@@ -68,13 +68,16 @@ function* writeRecord(
 ): Steps<ReplicationRecord | undefined> {
   if (driver.guarantee === 'synchronous' && inSync.some((node) => !voters.includes(node)))
     throw new Error(`a standby that is in sync is not a voter: ${inSync.join()}`);
-  const next = nextRecord(record, server, { members: [self, ...inSync], voters });
+  const next = nextRecord(record, server, { members: [self, ...inSync], voters }, marks.has('forced'));
   const isRepeated = marks.has('unconfirmed');
   if (next === record && !isRepeated) return record;
-  yield* driver.checkpoint(true);
+  // After a restart, the position in a lineage that was never recorded would count for nothing.
+  const isNewTerm = next.term !== record.term;
+  if (!isNewTerm) yield* driver.checkpoint(true);
   marks.set('unconfirmed', '');
   if (!(yield* cluster.writeRecord(`${formatRecord(next)}${isRepeated ? ` repeated=${now()}` : ''}`))) return undefined;
   marks.delete('unconfirmed');
+  if (isNewTerm) yield* driver.checkpoint(true);
   return next;
 }
 
@@ -113,6 +116,10 @@ function votingOf(
   const gate = gateOf(member);
   // A server that announces anything does not replicate.
   const following = [...view.reports.keys()].filter((node) => !view.announcements.has(node));
+  // A failover would wait for a voter that has stopped, so that one does not get the maximum lag to return.
+  const isRunning = (node: string): boolean =>
+    server.replicas.some((one) => one.node === node) ||
+    (view.reports.has(node) && view.announcements.get(node) !== 'loading');
   if (gate.required > 0 && !marks.has('barrier')) marks.set('barrier', String(server.offset));
   return {
     recorded: history[0] === server.lineage ? { inSync: members.slice(1), voters } : { inSync: [], voters: [] },
@@ -120,7 +127,7 @@ function votingOf(
     barrier: marks.has('barrier') ? Number(marks.get('barrier')) : undefined,
     replicas: server.replicas,
     current,
-    wanted: union(following, current).filter((node) => node !== self && !leaving.includes(node)),
+    wanted: union(following, current.filter(isRunning)).filter((node) => node !== self && !leaving.includes(node)),
     isStrict,
   };
 }
@@ -153,7 +160,7 @@ export function* tendPrimary(member: Member, server: Server, view: View, isPromo
   const standbys = survey(member, server, view, leaving);
   const { current } = standbys;
   const voting = driver.guarantee === 'synchronous' ? votingOf(member, server, view, current, leaving) : undefined;
-  yield* driver.checkpoint(false);
+  if (view.record.history[0] === server.lineage) yield* driver.checkpoint(false);
   const chosen = voting ? synchronousStandbys(voting) : { inSync: current, voters: [] };
   const record = yield* writeRecord(member, server, view.record, chosen);
 

@@ -18,6 +18,8 @@ export interface ReplicationRecord {
   readonly voters: readonly string[];
   /** The lineages of the recent terms, newest first. A lineage identifies one primary's sequence of writes. */
   readonly history: readonly string[];
+  /** The last term that an operator's decision has begun, or 0. Older data may have acknowledged writes that the primary lacks. */
+  readonly forced: number;
 }
 
 /** The cluster property that stores the record of a resource. */
@@ -29,7 +31,7 @@ export interface Position {
   readonly offset: number;
   /**
    * `memory`: the server has been running since it was last in sync, so it has everything that it ever received. `snapshot`: it has
-   * restarted, and may have lost writes. `aof`: the same, and the offset is an estimate.
+   * restarted, and may have lost writes. `aof`: the same, and the offset is an estimate, because its log and its data may disagree.
    */
   readonly source: 'memory' | 'snapshot' | 'aof';
 }
@@ -50,11 +52,12 @@ export function parseRecord(text: string): ReplicationRecord {
     members: list('in-sync'),
     voters: list('voters'),
     history: list('ids'),
+    forced: Number(field('forced')) || 0,
   };
 }
 
-export const formatRecord = ({ term, floor, members, voters, history }: ReplicationRecord): string =>
-  `term=${term} offset=${floor} in-sync=${members.join()} ids=${history.join()}${voters.length > 0 ? ` voters=${voters.join()}` : ''}`;
+export const formatRecord = ({ term, floor, members, voters, history, forced }: ReplicationRecord): string =>
+  `term=${term} offset=${floor} in-sync=${members.join()} ids=${history.join()}${voters.length > 0 ? ` voters=${voters.join()}` : ''}${forced > 0 ? ` forced=${forced}` : ''}`;
 
 /** 0 for data that no recent primary has written. */
 export function termOf({ term, history }: ReplicationRecord, lineage: string): number {
@@ -67,12 +70,14 @@ export function nextRecord(
   record: ReplicationRecord,
   { lineage, offset }: { readonly lineage: string; readonly offset: number },
   { members, voters }: Pick<ReplicationRecord, 'members' | 'voters'>,
+  isForced = false,
 ): ReplicationRecord {
   if (members.length === 0 || new Set(members).size < members.length)
     throw new Error(`invalid members of a replication record: ${members.join()}`);
   if (record.history[0] !== lineage) {
     const history = [lineage, ...record.history].slice(0, termsMax);
-    return { term: record.term + 1, floor: offset, members, voters, history };
+    const term = record.term + 1;
+    return { term, floor: offset, members, voters, history, forced: isForced ? term : record.forced };
   }
   const isSame = members.join() === record.members.join() && voters.join() === record.voters.join();
   return isSame ? record : { ...record, floor: offset, members, voters };

@@ -7,7 +7,7 @@ import type { Guarantee } from './record.ts';
  */
 export type Relation = 'contained' | 'expired' | 'diverged' | 'unknown';
 
-/** A `dataset` may be the only copy, so it is kept until an operator deletes it. `writes` are kept if there is room, until the next time. */
+/** A `dataset` may be the only copy, so it is kept until an operator deletes it. Only the latest `writes` are kept. */
 export type Kept = 'dataset' | 'writes';
 
 export interface Rejoin {
@@ -16,11 +16,20 @@ export interface Rejoin {
   readonly rebuild: boolean;
 }
 
-/** Undefined if the server must wait. `term` is that of its data. */
-export function planRejoin(guarantee: Guarantee, relation: Relation, term: number): Rejoin | undefined {
+/**
+ * Undefined if the server must wait.
+ *
+ * @param term That of its data.
+ * @param mayBeSoleCopy The primary may lack acknowledged writes, as after a forced promotion.
+ */
+export function planRejoin(
+  guarantee: Guarantee,
+  relation: Relation,
+  term: number,
+  mayBeSoleCopy = false,
+): Rejoin | undefined {
   if (relation === 'contained' || relation === 'expired') return { keep: undefined, rebuild: relation === 'expired' };
-  // After a forced promotion, this server may be the only one that has some acknowledged writes.
-  if (guarantee === 'synchronous') return relation === 'unknown' ? undefined : { keep: 'dataset', rebuild: true };
-  // Asynchronous replication accepts the loss of a former primary's last writes, so they must not delay the return of redundancy.
-  return { keep: term === 0 ? 'dataset' : 'writes', rebuild: true };
+  if (guarantee === 'synchronous' && relation === 'unknown') return undefined;
+  // The guarantee does not cover a former primary's last writes, so they must not delay the return of redundancy.
+  return { keep: term === 0 || (guarantee === 'synchronous' && mayBeSoleCopy) ? 'dataset' : 'writes', rebuild: true };
 }

@@ -1,5 +1,6 @@
 /** The steps of a standby: it follows the primary if there is one, and otherwise takes part in the election. */
-import { type Objection, objectionTo } from './election.ts';
+import { type Election, type Objection, objectionTo, objectionWithoutPrimary } from './election.ts';
+import { roundedLag } from './lags.ts';
 import {
   type Member,
   otherPrimary,
@@ -19,6 +20,15 @@ import { planRejoin } from './rejoin.ts';
 const linkWaitMs = 250;
 const linkPollMs = 25;
 
+/** Ends the report of a standby that is not in sync, but would count in an election as one that has kept running. */
+const intactCode = ' [code=intact]';
+
+const withCode = ({ driver }: Member, state: string, isIntact: boolean): string =>
+  isIntact && driver.guarantee === 'synchronous' ? state + intactCode : state;
+
+/** It can neither publish a position nor follow a primary yet. */
+const isBusy = ({ isLoading, isApplying }: Server): boolean => isLoading && isApplying !== true;
+
 const provenanceOf = ({ self, marks }: Member, { record }: View): Provenance => ({
   record,
   isMember: record.members.includes(self),
@@ -33,18 +43,22 @@ function noteLink({ marks }: Member, { link, offset }: Server): void {
 
 function* finalPosition(member: Member, server: Server, view: View): Steps<Announcement> {
   const { driver, marks } = member;
-  if (server.isLoading) return 'loading';
-  noteLink(member, server);
-  if (marks.has('following') || server.upstream !== undefined || server.isPrimary) {
-    yield* driver.detach();
-    if ((yield* driver.observe()).isLoading) return 'loading';
-    marks.delete('following');
+  let detached = server;
+  if (!server.isLoading) {
+    noteLink(member, server);
+    if (marks.has('following') || server.upstream !== undefined || server.isPrimary) {
+      yield* driver.detach();
+      detached = yield* driver.observe();
+    }
   }
+  if (isBusy(detached)) return 'loading';
+  marks.delete('following');
+  if (detached.isLoading) marks.set('applying', '');
+  else marks.delete('applying');
   return yield* driver.position(provenanceOf(member, view));
 }
 
-/** Stops replication, and announces the position. Returns a view that includes it. */
-export function* enterElection(member: Member, server: Server, view: View): Steps<View> {
+function* announcePosition(member: Member, server: Server, view: View): Steps<View> {
   const position = yield* finalPosition(member, server, view);
   const announced = view.announcements.get(member.self);
   if (announced !== undefined && formatAnnouncement(announced) === formatAnnouncement(position)) return view;
@@ -52,11 +66,32 @@ export function* enterElection(member: Member, server: Server, view: View): Step
   return yield* member.cluster.read();
 }
 
+const electionOf = ({ driver, isStrict, marks, meta }: Member, view: View): Election => ({
+  ...view,
+  guarantee: driver.guarantee,
+  isStrict,
+  expected: Number(marks.get('expected') ?? meta['clone_max'] ?? 1),
+});
+
+/**
+ * Stops replication, and announces the position. Returns a view that includes it. The others need not wait while this server applies its
+ * backlog, and it waits for that itself only if it could be promoted.
+ */
+export function* enterElection(member: Member, server: Server, earlier: View): Steps<View> {
+  const { self, driver, cluster, marks } = member;
+  const view = yield* announcePosition(member, server, earlier);
+  if (!marks.has('applying')) return view;
+  const isCandidate = view.record.members.includes(self) || objectionTo(electionOf(member, view), self) === undefined;
+  if (!isCandidate && !(yield* cluster.isForced())) return view;
+  yield* driver.detach();
+  return yield* announcePosition(member, yield* driver.observe(), yield* cluster.read());
+}
+
 export function objectionIn(member: Member, view: View, isForced: boolean): Objection | undefined {
-  const { self, driver, marks, meta } = member;
-  if (view.announcements.get(self) === 'loading') return { text: 'it is loading its data', awaits: 'election' };
-  const expected = Number(marks.get('expected') ?? meta['clone_max'] ?? 1);
-  return isForced ? undefined : objectionTo({ ...view, guarantee: driver.guarantee, expected }, self);
+  const { self, marks } = member;
+  if (view.announcements.get(self) === 'loading' || marks.has('applying'))
+    return { text: 'it is loading its data', awaits: 'election' };
+  return isForced ? undefined : objectionTo(electionOf(member, view), self);
 }
 
 function describe(member: Member, view: View, { text, awaits, newer }: Objection): string {
@@ -91,10 +126,11 @@ function* leaveElection({ self, cluster }: Member, view: View): Steps {
 
 /** Begins to replicate, unless that would destroy what may be the only copy of some data. Returns the report in that case. */
 function* rejoin(member: Member, view: View, primary: string): Steps<string | undefined> {
-  const { driver, marks } = member;
+  const { self, driver, marks } = member;
   const provenance = provenanceOf(member, view);
-  const { relation, offset, cause } = yield* driver.compare(primary, provenance);
-  const plan = planRejoin(driver.guarantee, relation, (yield* driver.position(provenance)).term);
+  const { relation, offset, cause, mayBeSoleCopy = false } = yield* driver.compare(primary, provenance);
+  const { term } = yield* driver.position(provenance);
+  const plan = planRejoin(driver.guarantee, relation, term, mayBeSoleCopy || term < view.record.forced);
   if (plan === undefined)
     return cause ? `broken: ${cause}` : `catching-up: waiting for ${primary} to accept this replica`;
   if (plan.keep !== undefined && !marks.has('kept')) {
@@ -107,7 +143,9 @@ function* rejoin(member: Member, view: View, primary: string): Steps<string | un
   yield* leaveElection(member, view);
   if (driver.guarantee === 'synchronous') {
     if (plan.rebuild) marks.delete('synchronized');
-    marks.delete('following');
+    // The primary no longer relies on anything that this server has confirmed before, so it counts although it is still behind.
+    else if (!view.record.voters.includes(self)) marks.set('synchronized', '');
+    for (const name of ['following', 'applying']) marks.delete(name);
     marks.set('target', `${view.record.term} ${offset}`);
   }
   yield* driver.follow(primary, plan.rebuild);
@@ -138,9 +176,36 @@ function* describeLink({ driver, marks, now, maxLagMs }: Member, server: Server,
   return `broken lag=${lagS - (lagS % (lagS < 60 ? 10 : 60))}s: ${yield* driver.explain('link', primary)}`;
 }
 
-function describeBacklog({ backlogS = 0 }: Server): string {
-  const lagS = backlogS - (backlogS % (backlogS < 10 ? 2 : backlogS < 60 ? 10 : 60));
-  return lagS > 0 ? `in-sync lag=${lagS}s` : 'in-sync';
+const describeBacklog = ({ backlogS = 0 }: Server): string =>
+  roundedLag(backlogS) > 0 ? ` lag=${roundedLag(backlogS)}s` : '';
+
+/** Why this server would not be promoted if the primary were lost now. */
+function predictObjection(member: Member, view: View): string | undefined {
+  const following = new Map(
+    [...view.reports]
+      .filter(([node]) => view.announcements.get(node) !== 'loading')
+      .map(([node, state]) => [node, state.startsWith('in-sync') || state.endsWith(intactCode)]),
+  );
+  following.set(member.self, member.marks.has('synchronized'));
+  return objectionWithoutPrimary(electionOf(member, view), following, member.self);
+}
+
+/** Publishes the election's verdict as the score, from which the cluster derives every prediction, and the reason as the report. */
+function* publishVerdict(member: Member, server: Server, view: View, primary: string): Steps {
+  const { self, cluster, marks, maxLagMs } = member;
+  const objection = predictObjection(member, view);
+  const isIntact = marks.has('synchronized') && !server.isLoading && !server.cannotSave;
+  // A new primary records the former standbys before they have reconnected.
+  const hasJoined = server.link !== 'down' || server.lineage === view.record.history[0];
+  const isMember = isIntact && hasJoined && view.record.members.includes(self);
+  // A promotion would first have to apply it.
+  const hasBacklog = (server.backlogS ?? 0) * 1000 > maxLagMs;
+  yield* cluster.setScore(isMember && objection === undefined && !hasBacklog ? scores.standby : scores.never);
+  if (!isMember || server.link === 'down')
+    yield* report(member, view, withCode(member, yield* describeLink(member, server, primary), isIntact));
+  else if (hasBacklog)
+    yield* report(member, view, withCode(member, `catching-up${describeBacklog(server)}: applying its backlog`, true));
+  else yield* report(member, view, `in-sync${describeBacklog(server)}${objection ? `: ${objection}` : ''}`);
 }
 
 function isFollowing({ marks }: Member, server: Server, { record }: View, primary: string): boolean {
@@ -151,14 +216,17 @@ function isFollowing({ marks }: Member, server: Server, { record }: View, primar
 function* follow(member: Member, observed: Server, view: View, primary: string): Steps<Server> {
   const { self, driver, cluster, marks } = member;
   let server = observed;
-  if (server.isLoading || isFollowing(member, server, view, primary)) {
+  if (isBusy(server) || isFollowing(member, server, view, primary)) {
     if (!cannotVote(member, server)) yield* leaveElection(member, view);
     else if (view.announcements.get(self) !== 'loading') yield* cluster.announce('loading');
   } else {
     const refusal = yield* rejoin(member, view, primary);
     if (refusal !== undefined) {
+      // As a voter, it would keep the other standbys from being promoted.
+      if (driver.guarantee === 'synchronous' && !marks.has('synchronized') && !view.announcements.has(self))
+        yield* cluster.announce('loading');
       yield* cluster.setScore(scores.never);
-      yield* report(member, view, refusal);
+      yield* report(member, view, withCode(member, refusal, marks.has('synchronized')));
       return server;
     }
     server = yield* awaitLink(member);
@@ -170,11 +238,7 @@ function* follow(member: Member, observed: Server, view: View, primary: string):
     yield* driver.checkpoint(false);
   }
   if (server.isCopying || server.isLoading || server.link === 'up') marks.set('following', String(member.now()));
-  const isEligible =
-    view.record.members.includes(self) && marks.has('synchronized') && !server.isLoading && !server.cannotSave;
-  yield* cluster.setScore(isEligible ? scores.standby : scores.never);
-  const isInSync = isEligible && server.link !== 'down';
-  yield* report(member, view, isInSync ? describeBacklog(server) : yield* describeLink(member, server, primary));
+  yield* publishVerdict(member, server, view, primary);
   return server;
 }
 
@@ -191,7 +255,7 @@ function* outlivesAnnouncement(member: Member, server: Server, view: View): Step
 /** Returns the latest observation. A server finishes loading its own data before it follows a primary. */
 export function* tendStandby(member: Member, server: Server, view: View): Steps<Server> {
   const primary = otherPrimary(member, view);
-  if (primary !== undefined && (!server.isLoading || member.marks.has('following')))
+  if (primary !== undefined && (!isBusy(server) || member.marks.has('following')))
     return yield* follow(member, server, view, primary);
   if (yield* outlivesAnnouncement(member, server, view)) return server;
   yield* vote(member, yield* enterElection(member, server, view));

@@ -1,18 +1,18 @@
 /** Examples of the replication core's decisions. */
 import { expect, test } from 'vitest';
-import { objectionTo } from '../../src/replication/election.ts';
+import { objectionTo, objectionWithoutPrimary } from '../../src/replication/election.ts';
 import { type Guarantee, parseAnnouncement, parseRecord } from '../../src/replication/record.ts';
 import { redisPosition, redisRelation } from '../../src/replication/redis-position.ts';
 import { planRejoin } from '../../src/replication/rejoin.ts';
 
-function eligible(guarantee: Guarantee, members: string, voters: string, servers: string): string {
+function eligible(guarantee: Guarantee, members: string, voters: string, servers: string, isStrict = true): string {
   const fields = `term=5 offset=100 in-sync=${members.replaceAll(' ', ',')} voters=${voters.replaceAll(' ', ',')}`;
   const record = parseRecord(members === '' ? 'none' : fields);
   const announcements = new Map(
     servers.split(', ').map((line) => [line.slice(0, 1), parseAnnouncement(line.slice(2)) ?? 'primary'] as const),
   );
   return [...announcements.keys()]
-    .filter((node) => objectionTo({ guarantee, record, announcements, expected: 3 }, node) === undefined)
+    .filter((node) => objectionTo({ guarantee, isStrict, record, announcements, expected: 3 }, node) === undefined)
     .join(' ');
 }
 
@@ -53,8 +53,45 @@ test.each([
   ['the newest if all have answered', 'a b c', 'b c', 'a 5 9 snapshot, b 5 200 memory, c 5 9 snapshot', 'b'],
   ['a standby that has all of a demoted primary', 'a b', 'b c', 'a 5 200 memory, b 5 200 memory', 'a b'],
   ['no primary that has lost recorded writes', 'a', '', 'a 5 20 snapshot, b 5 9 memory, c 5 9 memory', ''],
-])('the synchronous election chooses %s', (_name, members, voters, servers, expected) => {
+])('the strict election chooses %s', (_name, members, voters, servers, expected) => {
   expect(eligible('synchronous', members, voters, servers)).toBe(expected);
+});
+
+test.each([
+  ['the newest voter', 'a b c', 'b 5 200 memory, c 5 201 memory', 'c'],
+  ['nobody while a voter has restarted and the primary is missing', 'a b c', 'b 5 200 memory, c 5 9 snapshot', ''],
+  ['no restarted standby if the primary is empty', 'a b c', 'a 0 0 snapshot, b 5 150 snapshot, c 5 200 snapshot', ''],
+  ['nobody if the primary is behind a restarted standby', 'a b c', 'a 5 150 snapshot, b 5 200 snapshot', ''],
+  ['nobody if all are behind the record', 'a b c', 'a 5 90 snapshot, b 5 90 snapshot, c 5 90 snapshot', ''],
+  ['the last primary if one member confirms it', 'a b c', 'a 5 200 snapshot, b 5 190 snapshot', 'a'],
+  ['not the last primary alone', 'a b c', 'a 5 200 snapshot', ''],
+  ['not the last primary beside an empty member', 'a b c', 'a 5 200 snapshot, b 0 0 snapshot', ''],
+  ['not the last primary beside a standby that was not in sync', 'a b', 'a 5 200 snapshot, c 5 150 snapshot', ''],
+  ['the last primary if all standbys are empty', 'a b c', 'a 5 200 snapshot, b 0 0 snapshot, c 0 0 snapshot', 'a'],
+  ['a primary that was alone', 'a', 'a 5 200 snapshot', 'a'],
+  ['a standby that equals the last primary', 'a b c', 'a 5 200 snapshot, b 5 200 memory, c 5 9 snapshot', 'b'],
+  ['no standby whose data may not match its log', 'a b c', 'a 5 200 snapshot, b 5 200 aof, c 5 200 snapshot', 'a c'],
+])('without synced standbys, the election chooses %s', (_name, members, servers, expected) => {
+  expect(eligible('synchronous', members, 'b c', servers, false)).toBe(expected);
+});
+
+test.each([
+  ['both voters are intact', 'a,b', { b: true, c: true }, undefined],
+  ['the other voter has restarted', 'a,b', { b: true, c: false }, /wait for a, because c has stopped or restarted/u],
+  ['the other voter is missing', 'a,b,c', { b: true }, /wait for a, because c/u],
+  ['it is not in sync', 'a', { b: true, c: true }, /not in sync/u],
+])('the prediction for a standby, if %s', (_name, members, following, expected) => {
+  const record = parseRecord(`term=5 offset=100 in-sync=${members} voters=b,c`);
+  const election = {
+    guarantee: 'synchronous',
+    isStrict: false,
+    record,
+    announcements: new Map(),
+    expected: 3,
+  } as const;
+  expect(objectionWithoutPrimary(election, new Map(Object.entries(following)), 'b')).toEqual(
+    expected && expect.stringMatching(expected),
+  );
 });
 
 test('a stale server names a newer one, so that the operator is not advised to force the wrong server', () => {
@@ -64,7 +101,7 @@ test('a stale server names a newer one, so that the operator is not advised to f
     ['c', { term: 5, offset: 120, source: 'snapshot' }],
   ] as const);
   const objections = ['a', 'c'].map((node) =>
-    objectionTo({ guarantee: 'synchronous', record, announcements, expected: 3 }, node),
+    objectionTo({ guarantee: 'synchronous', isStrict: false, record, announcements, expected: 3 }, node),
   );
   expect(objections.map((one) => [one?.awaits, one?.newer])).toEqual([
     ['data', 'c'],
@@ -101,8 +138,13 @@ test.each([
 test.each([
   ['contained', { keep: undefined, rebuild: false }],
   ['expired', { keep: undefined, rebuild: true }],
-  ['diverged', { keep: 'dataset', rebuild: true }],
+  ['diverged', { keep: 'writes', rebuild: true }],
   ['unknown', undefined],
 ] as const)('a synchronous server whose data is %s', (relation, plan) => {
   expect(planRejoin('synchronous', relation, 4)).toEqual(plan);
+});
+
+test('diverged data is kept permanently if it may be the only copy', () => {
+  for (const plan of [planRejoin('synchronous', 'diverged', 0), planRejoin('synchronous', 'diverged', 4, true)])
+    expect(plan).toEqual({ keep: 'dataset', rebuild: true });
 });
