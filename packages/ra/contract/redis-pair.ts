@@ -5,7 +5,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import { type Finished, tryRun, until } from '../../../test/lab/command.ts';
+import { type Finished, run, tryRun, until } from '../../../test/lab/command.ts';
 import { needs } from '../../../test/support/needs.ts';
 import { installFor } from '../../../test/support/shells.ts';
 import { agent } from '../agents/redis/agent.ts';
@@ -17,7 +17,7 @@ import { type AgentCall, reasonLine } from '../src/resident.ts';
 import { callAgent } from '../test/call-agent.ts';
 import { fakeDaemon } from './fake-daemon.ts';
 
-export const hasRedis = needs('redis-server', 'redis-cli');
+export const hasRedis = needs('redis-server', 'redis-cli', 'openssl');
 
 /** `REDIS_PROGRAMS` selects another release, or Valkey: it names a directory with `redis-server` and `redis-cli`. */
 const searchPath = [process.env['REDIS_PROGRAMS'] ?? [], '/usr/bin', '/bin'].flat().join(':');
@@ -34,6 +34,8 @@ export class Pair {
   readonly work = mkdtempSync(join(tmpdir(), 'systole-redis-'));
   /** Additional parameters of the resource. */
   readonly parameters: Record<string, string> = {};
+  /** That of the test's client. */
+  password: string = password;
   #port = 0;
   #hasShell = false;
   #login: readonly string[] = [];
@@ -62,6 +64,16 @@ export class Pair {
       rmSync(work, { recursive: true, force: true });
     });
     return pair;
+  }
+
+  /** Adds what the setup would. */
+  async addCredentials(): Promise<void> {
+    const credentials = join(this.work, 'credentials');
+    mkdirSync(credentials);
+    writeFileSync(join(credentials, 'password'), 'replication\n');
+    const request = 'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=test';
+    await run([...request.split(' '), '-keyout', `${credentials}/key.pem`, '-out', `${credentials}/certificate.pem`]);
+    Object.assign(this.parameters, { credentials, tls: 'true' });
   }
 
   #environment(node: string): Readonly<Record<string, string>> {
@@ -114,7 +126,7 @@ export class Pair {
   }
 
   async redis(node: string, ...words: readonly string[]): Promise<string> {
-    const environment = { PATH: searchPath, REDISCLI_AUTH: password };
+    const environment = { PATH: searchPath, REDISCLI_AUTH: this.password };
     return (
       await tryRun(['redis-cli', '-h', node, '-p', String(this.#port), ...this.#login, ...words], { environment })
     ).stdout.trim();

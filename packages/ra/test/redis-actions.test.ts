@@ -52,6 +52,17 @@ describe('before it follows a primary, a server', () => {
     expect(node.read('db-kept@b')).toBeUndefined();
   });
 
+  test('stops at three kept data sets, and follows once one is deleted', async () => {
+    const earlier = Object.fromEntries([1, 2, 3].map((one) => [`data/systole-kept-${one}Z/dump.rdb`, 'old']));
+    const node = await open({ ...situation('other', 7), ...earlier });
+    await node.act('monitor');
+    expect([follows(node), kept(node).length]).toEqual([false, 3]);
+    expect(node.read('replication-db@b')).toMatch(/^broken: .*3 earlier data sets are already kept/u);
+    rmSync(`${node.work}/data/systole-kept-1Z`, { recursive: true });
+    await node.act('monitor');
+    expect([follows(node), kept(node).length]).toEqual([true, 3]);
+  });
+
   const failures = [
     ['du', 'echo 9000000000000 total'],
     ...['mkdir', 'cp', 'mv', 'sync'].map((tool) => [tool, 'exit 1']),

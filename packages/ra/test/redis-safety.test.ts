@@ -20,6 +20,10 @@ describe('a primary', () => {
     });
   // The replica was in sync a moment ago, so max_lag has not passed.
   const awaiting = { 'run/redis-db/awaited': 'a', 'run/redis-db/in-sync.a': '9000000000000' };
+  const guarded = { ...awaiting, 'run/redis-db/gate': '1' };
+  const gate = (count: number, lagS: number) => ({
+    '127.0.0.1.CONFIG': `min-replicas-to-write,${count},min-replicas-max-lag,${lagS}`,
+  });
   const cutOff = { 'cut-off': '' };
 
   test.for([
@@ -32,7 +36,11 @@ describe('a primary', () => {
     ['waits until the node of a lost replica is fenced', {}, { ...awaiting, 'a.unclean': '' }, []],
     ['waits until the cluster has recorded the loss', {}, { ...awaiting, ...cutOff }, []],
     ['stops if it is cut off before a replica has connected', {}, { 'a.unclean': '' }, ['1']],
-    ['leaves a configured minimum alone', { slave0: streaming('a') }, { 'redis.conf': 'min-replicas-to-write 2' }, []],
+    ['ignores a minimum in its file', {}, { ...awaiting, 'redis.conf': 'min-replicas-to-write 1' }, ['0']],
+    ['removes a minimum that it has not set', {}, { ...members('b'), ...gate(1, 4) }, ['0']],
+    ['restores a minimum that a client has removed', { slave0: streaming('a') }, { ...guarded, ...gate(0, 4) }, ['1']],
+    ['restores its limit of silence', { slave0: streaming('a') }, { ...guarded, ...gate(1, 0) }, ['1']],
+    ['does not repeat its settings', { slave0: streaming('a') }, { ...guarded, ...gate(1, 4) }, []],
   ] as const)('%s', async ([, fields, files, expected]) => {
     const node = await primary(fields, files);
     expect([(await node.act('monitor')).status, minimums(node)]).toEqual([8, expected]);
@@ -69,6 +77,16 @@ describe('a primary', () => {
     const node = await primary({ slave0: 'ip=a,port=6379,state=online,offset=1,lag=0' }, { 'a.INFO': own });
     expect((await node.act('demote')).status).toBe(0);
     expect(node.read(record)).toContain('in-sync=b,a ');
+  });
+
+  test('never continues alone while it is strict', async () => {
+    const node = await primary({}, { ...members('b'), ...gate(0, 10) });
+    await node.act('monitor', {}, { strict: 'true' });
+    node.write('127.0.0.1.CONFIG', gate(1, 4)['127.0.0.1.CONFIG']);
+    await node.act('monitor', {}, { strict: 'true' });
+    expect(minimums(node)).toEqual(['1']);
+    await node.act('monitor');
+    expect(minimums(node)).toEqual(['1', '0']);
   });
 
   test('is degraded if it cannot be made to wait for its replica', async () => {
@@ -174,6 +192,16 @@ describe('after a failed write to the append-only file', () => {
     ...members('b'),
   };
   const orders = (node: Node) => node.read('commands')?.match(/BGREWRITEAOF|SHUTDOWN/gu) ?? [];
+  test.for([
+    ['a second time', '1 9000000000000000', ['BGREWRITEAOF']],
+    ['no fourth time', '3 9000000000000000', []],
+    ['a fourth time if the disk has gained space', '3 0', ['BGREWRITEAOF']],
+  ] as const)('a rewrite that has failed is tried %s', async ([, attempts, expected]) => {
+    const marks = { 'run/redis-db/aof-damaged': '-9000000', 'run/redis-db/aof-rewrites': attempts };
+    const node = await open({ ...files, ...marks, '127.0.0.1.INFO': aof({ aof_last_bgrewrite_status: 'err' }) });
+    expect([(await node.act('monitor')).status, orders(node)]).toEqual([190, expected]);
+  });
+
   const monitor = async (node: Node, fields: object) => {
     node.write('127.0.0.1.INFO', aof(fields));
     return (await node.act('monitor')).status;

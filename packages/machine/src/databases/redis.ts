@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SystoleError } from '@systole/kernel';
 import { connect, type Reply } from '@systole/ra/redis/connection';
 import { parseInfo } from '@systole/ra/redis/info';
-import { readConfiguration, readSettings, type Settings } from '@systole/ra/redis/settings';
+import { operatorsValues, readConfiguration, readSettings, type Settings } from '@systole/ra/redis/settings';
 import { checkRedis, withAddedSettings, withoutAddedSettings } from '@systole/services/databases/redis-checks';
 import { readConfig, replaceConfig } from '../postgresql/config-files.ts';
 import { runAs } from '../postgresql/local-server.ts';
@@ -61,7 +61,7 @@ async function runningSettings(settings: Settings): Promise<Readonly<Record<stri
 /** A server without save points would exit without saving. */
 async function stop(settings: Settings, stopUnit: () => void): Promise<void> {
   const { type, text } = await send(settings, ['SAVE'], shutdownMs);
-  if (type === 'error' && !text.includes('in progress'))
+  if (type === 'error' && !/in progress|unknown command/u.test(text))
     throw new SystoleError('failed', `Redis cannot save its data in ${settings.directory}: ${text}`);
   await send(settings, ['CONFIG', 'SET', 'save', '3600 1']);
   stopUnit();
@@ -108,9 +108,10 @@ export async function localRedis(given: LocalDatabase['parameters']): Promise<Lo
   const isDebian = existsSync(`/lib/systemd/system/${name}-server.service`);
   const isOwn = instance !== undefined || config === `/etc/${name}/${name}.conf`;
   const owner = { owner: user };
+  const values = async () => operatorsValues(await readConfiguration(config), settings.credentials);
   const files = async (): Promise<readonly string[]> => {
-    const { values, files: texts } = await readConfiguration(config);
-    return [...texts.keys(), ...[values.get('aclfile') ?? []].flat()];
+    const { files: texts } = await readConfiguration(config);
+    return [...texts.keys(), ...[(await values()).get('aclfile') ?? []].flat()];
   };
   // The other paths come from a file that the server's user can edit, so root does not write to them.
   const write = (path: string, text: string): void =>
@@ -130,7 +131,8 @@ export async function localRedis(given: LocalDatabase['parameters']): Promise<Lo
       ...checkRedis({
         config,
         series,
-        values: (await readConfiguration(config)).values,
+        values: await values(),
+        commands: settings.commands,
         running: await runningSettings(settings),
         directory,
         hasData: (await contentsOf(settings)).length > 0,
@@ -142,8 +144,8 @@ export async function localRedis(given: LocalDatabase['parameters']): Promise<Lo
     sharedSettings: async () => Object.fromEntries((await files()).map((path) => [path, readConfig(owner, path)])),
     configure: async (shared) => {
       if (shared === undefined) {
-        const [own, { values }] = [readConfig(owner, config), await readConfiguration(config)];
-        return write(config, withAddedSettings(own, values, randomBytes(24).toString('base64url')));
+        const own = readConfig(owner, config);
+        return write(config, withAddedSettings(own, await values(), randomBytes(24).toString('base64url')));
       }
       for (const [path, text] of Object.entries(shared)) {
         const own = existsSync(path) ? readConfig(owner, path) : undefined;

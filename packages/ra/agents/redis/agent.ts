@@ -6,6 +6,7 @@ import { wordsOf } from '../../src/replication/member.ts';
 import type { AgentAnswer, ResidentAgent } from '../../src/resident.ts';
 import { type Connect, connect } from './connection.ts';
 import { memberOf } from './driver.ts';
+import { verifyGate } from './gate.ts';
 import { applySettings, monitor } from './monitor.ts';
 import { isInfo, RedisServer } from './server.ts';
 import { readSettings } from './settings.ts';
@@ -24,6 +25,7 @@ async function promote(server: RedisServer): Promise<AgentAnswer> {
   if (instance.pid === undefined) return { code: exitCode.notRunning, reason: 'Redis is not running' };
   const info = await server.read();
   if (!isInfo(info)) return { code: exitCode.generic, reason: await server.describe(info) };
+  await verifyGate(server);
   await instance.perform(replication.promote(memberOf(server), info));
   await applySettings(server, info);
   return ok;

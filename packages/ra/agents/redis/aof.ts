@@ -1,7 +1,11 @@
 /** Enables the append-only file without losing the snapshot's data, and repairs it after a write error. */
-import { now } from '../../drivers/replication/instance.ts';
+import { statfs } from 'node:fs/promises';
+import { fullDiskBytes, now } from '../../drivers/replication/instance.ts';
 import type { Info } from './info.ts';
 import type { RedisServer } from './server.ts';
+
+/** After this many rewrites have failed, another is tried only when the disk has gained free space. */
+const rewritesMax = 3;
 
 export const isAofComplete = ({ instance }: RedisServer, { aof, isLoading }: Info): boolean =>
   aof.isEnabled && !aof.isRewriting && !aof.hasWriteError && !isLoading && !instance.marks.has('aof-damaged');
@@ -37,10 +41,15 @@ export async function repairAof(server: RedisServer, { aof, isLoading }: Info, p
   if (began === undefined) return true;
   if (aof.isEnabled && (aof.isRewriting || aof.hasWriteError || isLoading)) return false;
   if (!aof.isEnabled || (began !== '' && !aof.hasRewriteError)) {
-    marks.delete('aof-damaged');
+    for (const mark of ['aof-damaged', 'aof-rewrites']) marks.delete(mark);
     return true;
   }
   if (began !== '' && now() - Number(began) < pauseMs) return false;
-  if ((await server.send(['BGREWRITEAOF'])).type === 'answer') marks.set('aof-damaged', String(now()));
+  const { bavail, bsize } = await statfs(server.settings.directory);
+  const [attempts = 0, freeBefore = 0] = marks.get('aof-rewrites')?.split(' ').map(Number) ?? [];
+  if (began !== '' && attempts >= rewritesMax && bavail * bsize < freeBefore + fullDiskBytes) return false;
+  if ((await server.send(['BGREWRITEAOF'])).type !== 'answer') return false;
+  marks.set('aof-damaged', String(now()));
+  marks.set('aof-rewrites', `${attempts + 1} ${bavail * bsize}`);
   return false;
 }

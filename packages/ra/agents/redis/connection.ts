@@ -15,7 +15,10 @@ export interface Connection {
   readonly close: () => void;
 }
 
-export interface Endpoint extends Pick<Settings, 'host' | 'port' | 'socket' | 'login' | 'replicationLogin'> {
+export interface Endpoint extends Pick<
+  Settings,
+  'host' | 'port' | 'socket' | 'login' | 'ownLogin' | 'replicationLogin' | 'commands'
+> {
   readonly encryption?: ConnectionOptions;
 }
 
@@ -35,11 +38,10 @@ function replyTo(error: unknown): Reply {
     : { type: 'closed', text: '' };
 }
 
-async function call(client: Valkey, [name = '', ...args]: readonly string[]): Promise<Reply> {
-  return await client.call(name, ...args).then((value): Reply => ({ type: 'answer', text: String(value) }), replyTo);
-}
-
-export const connect: Connect = ({ host, port, socket, login, replicationLogin, encryption }, signal) => {
+export const connect: Connect = (
+  { host, port, socket, login, ownLogin, replicationLogin, commands, encryption },
+  signal,
+) => {
   let current: Valkey | undefined;
   /** The first error of the connection. A command only learns that it was closed. */
   let failure: unknown;
@@ -49,13 +51,25 @@ export const connect: Connect = ({ host, port, socket, login, replicationLogin, 
     current = undefined;
   }
 
+  /** A disabled command keeps its name, so that the server's error names it. */
+  async function call(client: Valkey, [name = '', ...args]: readonly string[]): Promise<Reply> {
+    const sent = client.call(commands[name.toLowerCase()] || name, ...args);
+    return await sent.then((value): Reply => ({ type: 'answer', text: String(value) }), replyTo);
+  }
+
+  /** The agent's own user is missing after a start, and after `ACL LOAD`. */
+  async function logIn(client: Valkey): Promise<void> {
+    if (ownLogin && (await call(client, ['AUTH', ownLogin.username, ownLogin.password])).type === 'answer') return;
+    if (login.password !== '')
+      await call(client, ['AUTH', ...(login.username === '' ? [] : [login.username]), login.password]);
+  }
+
   /** The server's reply to the command shows whether the login has succeeded. */
   async function exchange(client: Valkey, command: readonly string[]): Promise<Reply> {
     if (client.status === 'wait') {
       const refusal = await client.connect().then(() => undefined, replyTo);
       if (refusal !== undefined) return refusal;
-      if (login.password !== '')
-        await call(client, ['AUTH', ...(login.username === '' ? [] : [login.username]), login.password]);
+      await logIn(client);
     }
     const reply = await call(client, command);
     if (!reply.text.startsWith('NOAUTH') || login.username !== '' || replicationLogin.username === '') return reply;

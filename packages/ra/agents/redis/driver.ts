@@ -3,8 +3,8 @@ import { messageOf } from '../../drivers/replication/instance.ts';
 import { awaiting } from '../../drivers/replication/steps.ts';
 import type { Driver, Member, Steps } from '../../src/replication/member.ts';
 import { type RedisData, redisPosition, redisRelation } from '../../src/replication/redis-position.ts';
-import { silenceLimitMs } from '../../src/replication/standbys.ts';
 import { keepFiles, storedPosition, storePosition } from './files.ts';
+import { setGate } from './gate.ts';
 import { nowhere } from './info.ts';
 import { replicateFrom } from './link.ts';
 import { isInfo, type RedisServer } from './server.ts';
@@ -15,7 +15,6 @@ const compareMs = 1000;
 const offsetMs = 250;
 
 function driverOf(server: RedisServer): Driver {
-  const { settings } = server;
   const order = (...command: readonly string[]): Steps => awaiting(server.order(...command));
 
   function* data(): Steps<RedisData> {
@@ -26,7 +25,7 @@ function driverOf(server: RedisServer): Driver {
 
   return {
     guarantee: 'asynchronous',
-    managesGate: !settings.hasConfiguredMinimum,
+    managesGate: true,
     *observe() {
       const result = yield* awaiting(server.readPromptly());
       if (isInfo(result)) return result;
@@ -44,17 +43,7 @@ function driverOf(server: RedisServer): Driver {
       yield* order('CLIENT', 'PAUSE', String(limitMs), 'WRITE');
     },
     resumeWrites: () => order('CLIENT', 'UNPAUSE'),
-    *setGate({ required }) {
-      for (const [name, value] of [
-        ['max-lag', silenceLimitMs / 1000],
-        ['to-write', required],
-      ]) {
-        const reply = yield* awaiting(server.send(['CONFIG', 'SET', `min-replicas-${name}`, String(value)]));
-        if (reply.type === 'error') return false;
-        if (reply.type !== 'answer') throw new Error(yield* awaiting(server.describe(reply)));
-      }
-      return true;
-    },
+    setGate: ({ required }) => awaiting(setGate(server, required)),
     *offsetOf(node) {
       const other = yield* awaiting(server.readOn(node, offsetMs));
       return other?.lineage === server.info?.lineage && other?.isLoading === false ? other.offset : undefined;

@@ -8,6 +8,9 @@ import type { Kept } from '../../src/replication/rejoin.ts';
 import type { Info } from './info.ts';
 import type { RedisServer } from './server.ts';
 
+/** Each kept data set can take as much space as the database, and only an operator may delete one. */
+const keptMax = 3;
+
 export const statIfPresent = (path: string): Promise<Stats | undefined> =>
   stat(path).catch(ignoreCodes('ENOENT', 'ENOTDIR', 'EACCES'));
 
@@ -50,28 +53,33 @@ export async function storedPosition(server: RedisServer, info: Info): Promise<R
   return { lineage, offset: Number(offset) + appended, keys: Number(keys) };
 }
 
+async function keptPaths(directory: string): Promise<readonly string[]> {
+  const names = (await readdir(directory)).filter((name) => /^systole-kept-.*Z$/u.test(name));
+  return names.toSorted(byCodeUnit).map((name) => `${directory}/${name}`);
+}
+
 /** Redis replaces its files instead of overwriting them, so hard links preserve them. Throws if they have not been kept. */
 export async function keepFiles({ instance, settings }: RedisServer, kind: Kept, primary: string): Promise<void> {
   const { directory, snapshotFile, aofDirectory, aofFile } = settings;
   const files: string[] = [];
   for (const path of [snapshotFile, aofDirectory, aofFile]) if (await statIfPresent(path)) files.push(path);
   if (files.length === 0) return;
+  if (kind === 'dataset' && (await keptPaths(directory)).length >= keptMax)
+    throw new Error(`${keptMax} earlier data sets are already kept; delete or move one of ${directory}/systole-kept-*`);
   // The primary's data must fit beside these files, and then be saved once more.
   const { bavail, bsize } = await statfs(directory);
   if (!(bavail * bsize > 2 * (await instance.sizeOf(files)) + fullDiskBytes))
     throw new Error(`there is no room to keep it in ${directory}; free some space, or move its files away`);
   const time = new Date().toISOString().replaceAll(/[-:]|\.\d+/gu, '');
   const target = `${directory}/systole-${kind === 'writes' ? 'last-failover' : `kept-${time}`}`;
-  const script = 'rm -rf "$0.new" && mkdir "$0.new" && cp -al "$@" "$0.new" && rm -rf "$0" && mv "$0.new" "$0"';
+  // All attempts share one draft, so that failed ones do not accumulate.
+  const script =
+    'set -e; draft=${0%/*}/systole-keeping; rm -rf "$draft"; mkdir "$draft"; cp -al "$@" "$draft"; rm -rf "$0"; mv "$draft" "$0"';
   await instance.runAsUser('sh', '-c', script, target, ...files);
   await instance.run(['sync', '-d', directory]);
   instance.call.log(`${primary} may lack some of this server's data, which is kept in ${target}`);
 }
 
 export async function reportKept({ instance, settings: { directory } }: RedisServer): Promise<void> {
-  const names = (await readdir(directory)).filter((name) => /^systole-kept-.*Z$/u.test(name)).toSorted(byCodeUnit);
-  await instance.reportKept(
-    `redis-kept-${instance.resource}`,
-    names.map((name) => `${directory}/${name}`),
-  );
+  await instance.reportKept(`redis-kept-${instance.resource}`, await keptPaths(directory));
 }

@@ -8,11 +8,13 @@ import { messageOf, now } from '../../drivers/replication/instance.ts';
 import { upstreamAddress } from '../../drivers/replication/upstream.ts';
 import type { Info } from './info.ts';
 import type { RedisServer } from './server.ts';
-import { account } from './settings.ts';
+import { account, checkKey } from './settings.ts';
 
 /** How long a replica waits for the primary's new port. Until that responds, it keeps its link. */
 const newPortMs = 1000;
 const permissions = ['+psync', '+sync', '+replconf', '+ping', '+info'];
+/** The agent can access no key but that of its write test. */
+const agentPermissions = ['resetkeys', `~${checkKey}`, '+@all'];
 
 function passwordOf({ settings: { credentials } }: RedisServer): string | undefined {
   if (credentials !== undefined && credentials.password === undefined)
@@ -36,13 +38,16 @@ export async function linkProblem(server: RedisServer, info: Info): Promise<stri
   }
 }
 
-/** Lets the other servers connect. The account is created again each time, because `ACL LOAD` deletes it. */
+/** Lets the other servers, and the agent itself, connect. The accounts are created again each time, because `ACL LOAD` deletes them. */
 async function acceptReplicas(server: RedisServer, { isLoading }: Info): Promise<void> {
-  const { tls } = server.settings;
+  const { tls, ownLogin } = server.settings;
   const { marks } = server.instance;
   const password = passwordOf(server);
   if (password === undefined || isLoading) return;
-  await server.order('ACL', 'SETUSER', account, 'on', 'resetpass', `#${hash('sha256', password)}`, ...permissions);
+  const setUser = (name: string, secret: string, rules: readonly string[]): Promise<void> =>
+    server.order('ACL', 'SETUSER', name, 'on', 'resetpass', `#${hash('sha256', secret)}`, ...rules);
+  await setUser(account, password, permissions);
+  if (ownLogin !== undefined) await setUser(ownLogin.username, ownLogin.password, agentPermissions);
   if (tls === undefined || tls.isConfigured || marks.get('tls-port') === String(tls.port)) return;
   await configure(server, {
     'tls-cert-file': tls.certificate,
@@ -59,7 +64,7 @@ export async function replicateFrom(server: RedisServer, primary: string): Promi
   const password = passwordOf(server);
   if (password !== undefined && server.info !== undefined) {
     await acceptReplicas(server, server.info);
-    await configure(server, { masteruser: account, masterauth: password });
+    if (!server.settings.keepsReplicationLogin) await configure(server, { masteruser: account, masterauth: password });
     // A server that is built without TLS rejects the setting.
     if (server.settings.tls === undefined) await server.send(['CONFIG', 'SET', 'tls-replication', 'no']);
     else await configure(server, { 'tls-replication': 'yes' });

@@ -38,8 +38,8 @@ for all servers. A former primary rejoins as a replica. Replicas connect to the 
 <content type="string"/>
 </parameter>
 <parameter name="credentials" reloadable="1">
-<longdesc lang="en">The directory in which the setup has stored a password and a certificate. The agent then creates the Redis user
-systole, as which the replicas connect. Without it, they use masterauth from the configuration file.</longdesc>
+<longdesc lang="en">The directory in which the setup has stored a password and a certificate. The agent then creates the Redis users
+systole, as which the replicas connect, and systole-agent for itself. Without it, they use masterauth from the configuration file.</longdesc>
 <shortdesc lang="en">directory of the replication credentials</shortdesc>
 <content type="string"/>
 </parameter>
@@ -53,6 +53,12 @@ plus 10000. The clients' port does not change.</longdesc>
 <longdesc lang="en">Enables the append-only file on the running server, and adds "appendonly yes" to the configuration file once it
 contains all the data.</longdesc>
 <shortdesc lang="en">enable the append-only file</shortdesc>
+<content type="boolean" default="false"/>
+</parameter>
+<parameter name="strict" reloadable="1">
+<longdesc lang="en">The primary refuses writes whenever no replica is connected, instead of continuing alone. The agent overrides
+min-replicas-to-write in the configuration file.</longdesc>
+<shortdesc lang="en">never accept writes without a replica</shortdesc>
 <content type="boolean" default="false"/>
 </parameter>
 <parameter name="max_lag" reloadable="1">

@@ -11,9 +11,11 @@ import { enableAof, repairAof } from './aof.ts';
 import type { Reply } from './connection.ts';
 import { memberOf } from './driver.ts';
 import { reportKept } from './files.ts';
+import { verifyGate } from './gate.ts';
 import type { Info } from './info.ts';
 import { linkProblem, updateLink } from './link.ts';
 import { isInfo, isUnreadable, type RedisServer } from './server.ts';
+import { checkKey } from './settings.ts';
 
 /** A rewrite of the append-only file that has failed is repeated after this time. */
 const rewritePauseMs = 60_000;
@@ -62,7 +64,7 @@ async function unreadable(server: RedisServer, reply: Reply): Promise<AgentAnswe
 
 const aofDamage = ({ instance, settings }: RedisServer): string | undefined =>
   instance.marks.has('aof-damaged')
-    ? `the append-only file may be damaged after a write error, and has not been rewritten yet; that needs free space in ${settings.directory}`
+    ? `the append-only file may be damaged after a write error, and has not been rewritten yet; that needs free space in ${settings.directory}, or run BGREWRITEAOF`
     : undefined;
 
 async function refusedWrite(server: RedisServer, reply: Reply): Promise<AgentAnswer> {
@@ -90,13 +92,14 @@ async function monitorPrimary(server: RedisServer, info: Info): Promise<AgentAns
     return { code: exitCode.failedPromoted, reason: 'this replica was promoted outside the cluster' };
   }
   const problem = await applySettings(server, info);
+  await verifyGate(server);
   const surveyedAt = now();
   const state = await update(server, (view) => tendPrimary(memberOf(server), info, view));
   if (state !== undefined) await reportLags(instance, memberOf(server), surveyedAt);
   // Redis treats this as a write, although it changes nothing.
-  const reply = await server.ask(['SETRANGE', 'systole:check', '0', '']);
+  const reply = await server.ask(['SETRANGE', checkKey, '0', '']);
   if (reply.type !== 'answer') return await refusedWrite(server, reply);
-  const unguarded = `cannot stop writes in a split brain; allow CONFIG SET, or set min-replicas-to-write in ${settings.config}`;
+  const unguarded = `cannot stop writes in a split brain; allow CONFIG SET in ${settings.config}`;
   const reason = aofDamage(server) ?? problem ?? (state?.isGuarded === false ? unguarded : undefined);
   return reason === undefined ? { code: exitCode.promoted } : { code: exitCode.degradedPromoted, reason };
 }

@@ -4,7 +4,7 @@ import { fullDisk, type Instance, now, readOwnedFile } from '../../drivers/repli
 import { upstreamNode } from '../../drivers/replication/upstream.ts';
 import type { Connect, Connection, Endpoint, Reply } from './connection.ts';
 import { type Info, parseInfo } from './info.ts';
-import { account, type Settings } from './settings.ts';
+import { account, type CommandNames, type Settings } from './settings.ts';
 
 /** A server that does not respond is busy if it has used this much CPU time meanwhile, in hundredths of a second. */
 const busyTicks = 10;
@@ -33,14 +33,29 @@ export class RedisServer implements Disposable {
   /** The latest successful observation. */
   info: Info | undefined;
   readonly #connect: Connect;
-  readonly #connection: Connection;
+  #connection: Connection;
   readonly #peers = new Map<string, Promise<Connection>>();
 
   constructor(instance: Instance, settings: Settings, connect: Connect) {
     this.instance = instance;
     this.settings = settings;
     this.#connect = connect;
-    this.#connection = connect(settings, instance.call.signal);
+    this.#connection = this.#connectLocally();
+  }
+
+  /** A running server has the command names with which it was started, even if the file has changed since. */
+  #connectLocally(): Connection {
+    const { marks, call } = this.instance;
+    const started = marks.get('commands');
+    const commands = started ? (JSON.parse(started) as CommandNames) : this.settings.commands;
+    return this.#connect({ ...this.settings, commands }, call.signal);
+  }
+
+  /** For a server that is about to start. */
+  useConfiguredCommands(): void {
+    this.instance.marks.set('commands', JSON.stringify(this.settings.commands));
+    this.#connection.close();
+    this.#connection = this.#connectLocally();
   }
 
   [Symbol.dispose](): void {
@@ -96,7 +111,13 @@ export class RedisServer implements Disposable {
     const host = await this.instance.cluster.addressOf(node);
     const { credentials, tls } = this.settings;
     const password = credentials?.password;
-    const plain = { ...this.settings, host, socket: '', ...(password && { login: { username: account, password } }) };
+    const plain = {
+      ...this.settings,
+      host,
+      socket: '',
+      ownLogin: undefined,
+      ...(password && { login: { username: account, password } }),
+    };
     if (tls === undefined) return plain;
     const [ca, cert, key] = await Promise.all([tls.authority, tls.certificate, tls.key].map(readOwnedFile));
     return { ...plain, port: tls.port, encryption: { ca, cert, key, checkServerIdentity: () => undefined } };

@@ -49,18 +49,19 @@ async function loadsAof({ settings }: RedisServer): Promise<boolean> {
   return settings.isAofConfigured && logs.some((one) => one !== undefined);
 }
 
-/** The primary will know the replica by its node's name. */
+/** The primary will know the replica by its node's name. The options override whatever `CONFIG REWRITE` has saved of an earlier role. */
 export async function launch(server: RedisServer): Promise<void> {
   const { instance, settings } = server;
   const member = memberOf(server);
   await instance.perform(announceStart(member));
   await instance.cluster.setValue(`${instance.resource}-saved`, undefined);
   instance.createRuntime();
+  server.useConfiguredCommands();
   rememberExpected(member);
   if (instance.call.args[0] !== 'demote') instance.marks.set('starting', '');
   const options = `--daemonize no --supervised no --replica-read-only yes --repl-backlog-ttl 0 --replica-announce-port ${settings.port}`;
   const argv = [settings.program, settings.config, ...options.split(' '), '--pidfile', '', '--replicaof', ...nowhere];
-  argv.push('--replica-announce-ip', instance.self);
+  argv.push('--replica-announce-ip', instance.self, '--min-replicas-to-write', '0', ...settings.overrides);
   if (!(await loadsAof(server))) {
     await discardPosition(server);
     // With `appendonly`, Redis ignores its snapshot and starts empty, even if there is no append-only file yet.
@@ -87,7 +88,8 @@ async function awaitStart(server: RedisServer): Promise<AgentAnswer> {
     else if (result.type !== 'silent' && result.text !== 'BUSY')
       return { code: exitCode.generic, reason: await server.describe(result) };
   }
-  if ((await server.send(['CLIENT', 'PAUSE', '0', 'WRITE'])).text.startsWith('NOPERM'))
+  // The agent's own user will have that permission.
+  if (!settings.ownLogin && (await server.send(['CLIENT', 'PAUSE', '0', 'WRITE'])).text.startsWith('NOPERM'))
     return {
       code: exitCode.arguments,
       reason: `a lossless switchover needs CLIENT PAUSE; remove -client|pause from ${settings.config}`,

@@ -7,8 +7,10 @@ export interface RedisFacts {
   readonly config: string;
   /** Such as `7.0`. */
   readonly series: string;
-  /** The settings in the configuration files. */
+  /** The operator's settings in the configuration files. */
   readonly values: Values;
+  /** The commands that `rename-command` has renamed or disabled, in lower case, each with its new name. */
+  readonly commands: Readonly<Record<string, string>>;
   /** Those of the running server, or why it refuses to report them. Undefined if it is stopped. */
   readonly running: Readonly<Record<string, string>> | string | undefined;
   readonly directory: string;
@@ -23,7 +25,18 @@ export interface RedisFacts {
 const oldestSeries = '6.2';
 const [begin, end] = ['# Added by "systole redis setup".', '# End of the lines from "systole redis setup".'];
 
-const hasLogin = (values: Values): boolean => ['requirepass', 'aclfile', 'user'].some((name) => values.get(name));
+/** The agent uses these under any name. */
+const agentCommands = ['acl', 'bgrewriteaof', 'client', 'config', 'info', 'replicaof', 'setrange'];
+/** A replica sends these to its primary under their usual names. */
+const replicationCommands = ['auth', 'ping', 'psync', 'replconf'];
+
+/** `CONFIG REWRITE` saves the default user even if it has no password, and that line overrides `requirepass`. */
+const isDefaultUserOpen = (values: Values): boolean => {
+  const rules = values.get('user default')?.split(' ') ?? [];
+  return rules.includes('nopass') && !rules.includes('off');
+};
+const hasLogin = (values: Values): boolean =>
+  !isDefaultUserOpen(values) && ['requirepass', 'aclfile', 'user default'].some((name) => values.get(name));
 /** In protected mode, a server without a password refuses every other machine, including its replicas. */
 const needsPassword = (values: Values): boolean => !hasLogin(values) && values.get('protected-mode') !== 'no';
 /** The floating IP address is added while the server is running, so only a wildcard includes it. */
@@ -52,7 +65,7 @@ function restartProblems({ config, values, running, directory }: RedisFacts): re
 }
 
 export function checkRedis(facts: RedisFacts): Pick<DatabaseFacts, 'problems' | 'asPrimary'> {
-  const { config, series, values, running, hasData, usesTls, supportsTls, neighbors, directory } = facts;
+  const { config, series, values, commands, running, hasData, usesTls, supportsTls, neighbors, directory } = facts;
   const when = (applies: boolean, text: string): readonly string[] => (applies ? [text] : []);
   const isOpened = !listensEverywhere(values);
   return {
@@ -73,12 +86,23 @@ export function checkRedis(facts: RedisFacts): Pick<DatabaseFacts, 'problems' | 
     asPrimary: {
       problems: [
         ...restartProblems(facts),
+        ...agentCommands
+          .filter((name) => commands[name] === '')
+          .map(
+            (name) =>
+              `${config} disables ${name.toUpperCase()}, which the cluster needs; rename it to a secret name instead`,
+          ),
+        ...replicationCommands
+          .filter((name) => commands[name] !== undefined)
+          .map(
+            (name) => `${config} renames ${name.toUpperCase()}, which replication needs; remove that rename-command`,
+          ),
         ...when(values.get('cluster-enabled') === 'yes', 'it belongs to a Redis Cluster, which has its own failover'),
         ...when(values.get('port') === '0', `${config} disables the TCP port, which the cluster needs`),
         ...when(!(values.get('dir') ?? '').startsWith('/'), `the setting dir in ${config} must be an absolute path`),
         ...when(
-          needsPassword(values) && hasData,
-          `it has no password, so it refuses other machines; set requirepass in ${config} and with CONFIG SET, and give it to your clients`,
+          needsPassword(values) && (hasData || isDefaultUserOpen(values)),
+          `it has no password, so it refuses other machines; set requirepass with CONFIG SET, save it with CONFIG REWRITE, and give it to your clients`,
         ),
         ...when(
           usesTls && (values.get('tls-port') ?? '0') !== '0' && !values.get('tls-ca-cert-file'),
