@@ -19,6 +19,8 @@ interface StandAlone {
   readonly isRunning: boolean;
   /** As `systemctl is-enabled` reports it. Absent without systemd. */
   readonly unitState?: string;
+  /** The unit's aliases and sockets that are not masked. */
+  readonly companions?: readonly string[];
   readonly hasCredentials: boolean;
 }
 

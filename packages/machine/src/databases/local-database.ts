@@ -7,6 +7,11 @@ export interface LocalDatabase {
   readonly user: string;
   /** The distribution's unit for this server, if there is one. */
   readonly unit: string | undefined;
+  /**
+   * The unit's aliases and sockets, which are masked with it. systemd cannot load the alias of a masked unit, so a package's script would fail
+   * to stop it. An upgrade may enable a socket, which would take the server's port.
+   */
+  readonly companions: readonly string[];
   readonly dataDirectory: string;
   isRunning(): Promise<boolean>;
   /** What it has that a new server would not. */

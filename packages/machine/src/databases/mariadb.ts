@@ -18,6 +18,7 @@ import { installFiles, restoreFiles, sharedFiles } from './mariadb-option-files.
 const pollMs = 50;
 /** Crash recovery of a large database. */
 const startMs = 600_000;
+const companions = ['mysql.service', 'mysqld.service', 'mariadb.socket', 'mariadb-extra.socket'];
 
 const usersAccounts = `SELECT CONCAT(user, '@', host) FROM mysql.user WHERE is_role = 'N'`;
 const isRemote = `host NOT IN ('localhost', '127.0.0.1', '::1')`;
@@ -95,6 +96,7 @@ export async function localMariadb(given: LocalDatabase['parameters']): Promise<
     parameters: { port: given['port'] ?? String(layout.port) },
     user: settings.user,
     unit: settings.config === undefined ? 'mariadb' : undefined,
+    companions: settings.config === undefined ? companions : [],
     dataDirectory: layout.directory,
     isRunning,
     contents: async () => [

@@ -122,6 +122,7 @@ export async function localRedis(given: LocalDatabase['parameters']): Promise<Lo
     parameters: Object.fromEntries(Object.keys(layout).map((key) => [key, given[key] ?? Reflect.get(layout, key)])),
     user,
     unit: isOwn ? `${name}${isDebian ? '-server' : ''}${instance === undefined ? '' : `@${instance}`}` : undefined,
+    companions: [],
     dataDirectory: directory,
     isRunning: async () => (await send(settings, ['PING'])).type !== 'silent',
     contents: () => contentsOf(settings),

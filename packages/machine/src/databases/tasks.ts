@@ -1,5 +1,5 @@
 /** What the daemon does to this machine's Redis or MariaDB server during a setup. Every task can be repeated. */
-import { existsSync, rmSync, statfsSync } from 'node:fs';
+import { rmSync, statfsSync } from 'node:fs';
 import type { Client, DatabaseSurveyRequest, ReplicationLogin } from '@systole/api';
 import { defined, SystoleError } from '@systole/kernel';
 import type { DatabaseAnswer, DatabaseServer, ServerHandover } from '@systole/procedures/database-task';
@@ -10,32 +10,10 @@ import { fingerprintOf, newSecrets, readSecrets, storeSecrets } from './credenti
 import type { LocalDatabase } from './local-database.ts';
 import { localMariadb } from './mariadb.ts';
 import { localRedis } from './redis.ts';
+import { maskUnits, stopUnits, systemctl, unitState, unmaskedCompanions } from './units.ts';
 
 const find = async ({ kind, parameters }: DatabaseServer): Promise<LocalDatabase | undefined> =>
   kind === 'redis' ? await localRedis(parameters) : await localMariadb(parameters);
-
-const hasSystemd = (): boolean => existsSync('/run/systemd/system');
-
-function systemctl(verb: string, { unit }: LocalDatabase): void {
-  if (unit === undefined || !hasSystemd()) return;
-  const args = [verb, unit];
-  const { status, stderr, error } = runFileSync('systemctl', args);
-  if (status !== 0)
-    throw new SystoleError('failed', `systemctl ${args.join(' ')} failed: ${error?.message ?? stderr.trim()}`);
-}
-
-/** Undefined if there is no such unit. */
-function unitState({ unit }: LocalDatabase): string | undefined {
-  const state = unit !== undefined && hasSystemd() ? runFileSync('systemctl', ['is-enabled', unit]).stdout.trim() : '';
-  return state === '' || state === 'not-found' ? undefined : state;
-}
-
-/** Afterwards, neither a boot nor a package update starts the server. */
-function maskUnit(server: LocalDatabase): void {
-  const state = unitState(server);
-  if (state === 'enabled') systemctl('disable', server);
-  if (state !== undefined && state !== 'masked') systemctl('mask', server);
-}
 
 const directoryOf = ({ resource, parameters }: DatabaseServer): string =>
   parameters['credentials'] ?? credentialsDirectory(resource);
@@ -54,7 +32,12 @@ async function survey(request: DatabaseSurveyRequest): Promise<DatabaseAnswer> {
       // A running server deletes files while they are counted.
       bytes: Number(/^\d*/u.exec(runFileSync('du', ['-skD', server.dataDirectory]).stdout)?.[0]) * 1024,
       freeBytes: bavail * bsize,
-      before: { isRunning: await server.isRunning(), hasCredentials, ...defined({ unitState: unitState(server) }) },
+      before: {
+        isRunning: await server.isRunning(),
+        hasCredentials,
+        ...defined({ unitState: unitState(server.unit) }),
+        companions: unmaskedCompanions(server),
+      },
       ...defined({ fingerprint: secrets && fingerprintOf(secrets) }),
     },
   };
@@ -81,10 +64,8 @@ async function handOver(server: LocalDatabase, input: ServerHandover, client: Cl
   const { settings } = await provideCredentials(server, input, client);
   // The primary's settings may change how to reach this server, whereas its own depend on what it contains.
   if (input.source === undefined) await server.configure(undefined);
-  await server.stop(() => {
-    if (unitState(server) !== undefined) systemctl('stop', server);
-  });
-  maskUnit(server);
+  await server.stop(() => stopUnits(server));
+  maskUnits(server);
   if (input.source !== undefined) await server.configure(settings ?? {});
 }
 
@@ -93,11 +74,12 @@ async function restore(server: LocalDatabase, { parameters, before, source }: Se
   if (!before.hasCredentials) await server.restoreSettings(source === undefined);
   const directory = parameters['credentials'];
   if (directory !== undefined && !before.hasCredentials) rmSync(directory, { recursive: true, force: true });
+  for (const unit of before.companions ?? []) systemctl('unmask', unit);
   const hasUnit = before.unitState !== undefined && before.unitState !== 'masked';
-  if (hasUnit) systemctl('unmask', server);
-  if (before.unitState === 'enabled') systemctl('enable', server);
+  if (hasUnit) systemctl('unmask', server.unit);
+  if (before.unitState === 'enabled') systemctl('enable', server.unit);
   if (!before.isRunning || (await server.isRunning())) return;
-  if (hasUnit) systemctl('start', server);
+  if (hasUnit) systemctl('start', server.unit);
   else await server.start();
   if (!before.hasCredentials) server.removeAccounts?.();
 }
@@ -119,6 +101,6 @@ export async function runDatabaseTask(
       return await restore(server, task.input);
     case 'database-repair':
       await provideCredentials(server, task.input, client);
-      return maskUnit(server);
+      return maskUnits(server);
   }
 }
