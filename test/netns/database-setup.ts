@@ -22,6 +22,7 @@ const databases = {
     other: ['redis-cli SET precious 1', 'redis-cli DEL precious', '1 key'],
     write: `${redis} -h ${address} SADD orders $i`,
     read: `${redis} -h ${address} SMEMBERS orders`,
+    isSandboxed: `grep -q '^NoNewPrivs:.1' /proc/$pid/status; grep -q '^Seccomp:.2' /proc/$pid/status`,
     isEncrypted: `${redis} INFO replication | grep -q master_port:16379`,
   },
   mariadb: {
@@ -35,11 +36,22 @@ const databases = {
     other: [`mariadb -e 'CREATE DATABASE precious'`, `mariadb -e 'DROP DATABASE precious'`, 'the database precious'],
     write: `${mariadb} "INSERT INTO orders VALUES ($i)"`,
     read: `${mariadb} 'SELECT number FROM orders'`,
+    isSandboxed: 'true',
     isEncrypted: `mariadb -Ee 'SHOW SLAVE STATUS' | grep -q 'Master_SSL_Allowed: Yes'`,
   },
 } as const;
 
 const eventually = (check: () => unknown): Promise<unknown> => vi.waitFor(check, { timeout: 120_000, interval: 1000 });
+
+/** Runs the package's scripts as its upgrade does. An application's reference to the unit changes how systemd loads its aliases. */
+const upgradePackage = (name: string, unit: string): string => `rm -f /usr/sbin/policy-rc.d
+  systemd-run --quiet --unit=application --property=After=${unit}.service sleep infinity
+  systemctl daemon-reload
+  export DEBIAN_FRONTEND=noninteractive DPKG_MAINTSCRIPT_PACKAGE=${name}
+  version=$(dpkg-query -Wf '\${Version}' ${name})
+  for step in prerm:upgrade preinst:upgrade postinst:configure; do
+    DPKG_MAINTSCRIPT_NAME=\${step%:*} /var/lib/dpkg/info/${name}.\${step%:*} \${step#*:} "$version" </dev/null
+  done`;
 
 /** The guide's backup, and its restore on a standby. */
 async function restoreRedis(cluster: SystemdCluster): Promise<void> {
@@ -71,7 +83,7 @@ async function restoreRedis(cluster: SystemdCluster): Promise<void> {
 }
 
 export function describeDatabaseSetup(kind: keyof typeof databases): void {
-  const { programs, unit, data, seed, unfit, fix, other, write, read, isEncrypted } = databases[kind];
+  const { programs, unit, data, seed, unfit, fix, other, write, read, isEncrypted, isSandboxed } = databases[kind];
   const unmet = needs('ipmi_sim', 'fence_ipmilan', ...programs).unmet;
 
   describe(`${kind} setup`, { ...skipIf(notHere, unmet), timeout: 900_000 }, () => {
@@ -82,7 +94,7 @@ export function describeDatabaseSetup(kind: keyof typeof databases): void {
       const setup = `systole ${kind} setup`;
       const first = `${setup} --ip ${address}/24 --data-from n1 --standby n2`;
       const footprint = `systemctl is-enabled ${unit}; systemctl is-active ${unit}; cat /etc/redis/* | grep -vx 'appendonly yes' | grep . | cksum
-        find /etc/systole -name password; systole configure show | grep -v ^#`;
+        ls /etc/systemd/system; find /etc/systole -name password; systole configure show | grep -v ^#`;
       await cluster.onAll(`rm -f /etc/init.d/${unit}; systemctl enable --now ${unit}`);
       await cluster.form();
       await cluster.enableFencing();
@@ -118,6 +130,11 @@ export function describeDatabaseSetup(kind: keyof typeof databases): void {
       expect(await cluster.sh('n1', 'systole status')).toContain('standby n2: in sync, 0 s behind, can be promoted');
       expect(await cluster.sh('n1', 'systole status')).not.toContain('second copy');
       expect(await cluster.sh('n1', 'systole export | tee /root/stack.yaml')).not.toContain('omits');
+
+      const readPid = `pid=$(cut -d ' ' -f 1 /run/resource-agents/${kind}-${kind}-server/pid)`;
+      for (const node of ['n2', 'n1'])
+        await cluster.sh(node, `${readPid}; ${isSandboxed}\n${upgradePackage(`${kind}-server`, unit)}\nkill -0 $pid`);
+      await expectNoLoss();
 
       await cluster.sh('n1', `systole service move ${kind} n2`);
       await expectNoLoss();

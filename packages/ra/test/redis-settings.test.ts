@@ -47,8 +47,9 @@ tls-ca-cert-file "/secrets/certificate.pem"\ntls-replication yes\n`;
 
 test('what CONFIG REWRITE has saved of its own settings changes nothing but the overrides', async () => {
   const saved = `${savedTls}masteruser "systole"\nmasterauth "x"\nreplicaof n1 16379\nmin-replicas-to-write 1\n`;
+  const ignored = { config: '', overrides: [], writable: [], readable: [] };
   const [clean, rewritten] = [await settingsOf('port 7000'), await settingsOf(`port 7000\n${saved}`)];
-  expect({ ...rewritten, config: '', overrides: [] }).toEqual({ ...clean, config: '' });
+  expect({ ...rewritten, ...ignored }).toEqual({ ...clean, ...ignored });
   expect(rewritten.overrides.join('|')).toBe('--tls-port|0|--tls-replication|no|--masteruser||--masterauth|');
 });
 

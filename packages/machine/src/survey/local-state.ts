@@ -3,7 +3,7 @@ import { lstat, opendir, readdir, readFile, readlink, realpath, stat } from 'nod
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Installation } from '@systole/api';
-import { ignoreCodes } from '@systole/kernel';
+import { ignoreCodes, resourcesUnit, serverUnitPrefix } from '@systole/kernel';
 import { statOf } from '@systole/linux/processes/process-stat';
 import { isOpenForWriting } from '@systole/linux/system/open-files';
 import { type Mount, parseMounts } from '@systole/linux/system/separate-storage';
@@ -225,7 +225,8 @@ export async function processesByGroup(): Promise<ReadonlyMap<string, readonly n
   const groups = new Map<string, number[]>();
   for (const pid of await allProcesses()) {
     const cgroups = (await ifPresent(readFile(`/proc/${pid}/cgroup`, 'utf8'))) ?? '';
-    for (const name of new Set(cgroups.split(/[/\n]/u).filter((one) => one.includes('.')))) {
+    const names = cgroups.split(/[/\n]/u).map((one) => (one.startsWith(serverUnitPrefix) ? resourcesUnit : one));
+    for (const name of new Set(names.filter((one) => one.includes('.')))) {
       if (!groups.has(name)) groups.set(name, []);
       groups.get(name)?.push(pid);
     }

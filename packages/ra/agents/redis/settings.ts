@@ -1,7 +1,7 @@
 /** What the `redis` agent needs from its parameters, and from the server's configuration file. */
 import { hash } from 'node:crypto';
 import { glob } from 'node:fs/promises';
-import { resolve } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
 import { byCodeUnit } from '@systole/kernel';
 import { credentialFiles, type Credentials, readCredentials } from '../../drivers/replication/credentials.ts';
 import { readOwnedFile } from '../../drivers/replication/instance.ts';
@@ -71,6 +71,10 @@ export interface Settings {
   /** The parameter `strict`. */
   readonly isStrict: boolean;
   readonly commands: CommandNames;
+  /** The directories to which the server writes. */
+  readonly writable: readonly string[];
+  /** Every absolute path in the configuration. */
+  readonly readable: readonly string[];
   /** The options that override what the files have: the agent's own settings that were saved there, and those that would mislead it. */
   readonly overrides: readonly string[];
 }
@@ -188,6 +192,9 @@ function tlsOf(values: Values, port: number, files: Credentials['tls']): Tls | u
   return { port: configured, certificate: own('cert-file'), key: own('key-file'), authority, isConfigured: true };
 }
 
+const pathsIn = (text: string): readonly string[] =>
+  text.replaceAll(/^[ \t]*#.*/gmu, '').match(/(?<=[\s"'])\/[^\s"']+/gu) ?? [];
+
 /** An invalid number of seconds has the default, so that a stop still works. Validation refuses it. */
 const millisecondsOf = (seconds: string | undefined, fallback: number): number =>
   (/^\d+$/u.test(seconds ?? '') && Number(seconds) > 0 ? Number(seconds) : fallback) * 1000;
@@ -207,6 +214,7 @@ export async function readSettings(parameters: AgentCall['parameters']): Promise
   ];
   const login = { username: parameters['username'] ?? '', password: parameters['password'] || value('requirepass') };
   const isDefaultUserOff = /(?:^| )off(?: |$)/u.test(value('user default'));
+  const written = [config, value('logfile'), value('unixsocket'), value('aclfile')];
   return {
     config,
     isReadable: configuration.files.has(config),
@@ -234,6 +242,8 @@ export async function readSettings(parameters: AgentCall['parameters']): Promise
     enablesAof: isTrue(parameters['appendonly']),
     isStrict: isTrue(parameters['strict']),
     commands: configuration.commands,
+    writable: [directory, ...written.filter((path) => path.startsWith('/')).map((path) => dirname(path))],
+    readable: [...configuration.files.values()].flatMap(pathsIn),
     overrides: overridesFor(configuration, values, credentials),
   };
 }
@@ -241,3 +251,10 @@ export async function readSettings(parameters: AgentCall['parameters']): Promise
 /** Whether a packaged unit would create this directory at each start. Redis's user can edit the configuration, so root creates no other. */
 export const isRuntimeDirectory = (path: string): boolean =>
   /^(?:\/var)?\/run\/(?:redis|valkey)(?:-[^/]*)?$/u.test(path);
+
+/** The units that may be meant for this server, the best match first. Debian's for `redis-NAME.conf` is `redis-server@NAME`. */
+export function unitsOf({ config, program }: Settings): readonly string[] {
+  const product = basename(program).startsWith('valkey') ? 'valkey' : 'redis';
+  const instance = /^(?:redis|valkey)-(.+)\.conf$/u.exec(basename(config))?.[1];
+  return [...(instance === undefined ? [] : [`${product}-server@${instance}`]), `${product}-server`, product];
+}

@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import { exitCode } from '@systole/kernel';
 import { missingCredentials } from '../../drivers/replication/credentials.ts';
 import { now } from '../../drivers/replication/instance.ts';
+import { launchServer } from '../../drivers/replication/launcher.ts';
 import { isTrue } from '../../src/ocf-values.ts';
 import { announceStart, rememberExpected } from '../../src/replication/actions.ts';
 import type { AgentAnswer } from '../../src/resident.ts';
@@ -12,7 +13,7 @@ import { discardPosition, statIfPresent } from './files.ts';
 import { nowhere } from './info.ts';
 import { tendReplica } from './monitor.ts';
 import { isInfo, type RedisServer } from './server.ts';
-import { isRuntimeDirectory } from './settings.ts';
+import { isRuntimeDirectory, unitsOf } from './settings.ts';
 
 /** The start waits no longer for the data to be loaded, so that no timeout can interrupt the loading of a large data set. */
 const loadWaitMs = 1000;
@@ -73,7 +74,12 @@ export async function launch(server: RedisServer): Promise<void> {
   const sockets = dirname(settings.socket);
   if (isRuntimeDirectory(sockets) && !existsSync(sockets))
     await instance.run(['install', '-d', '-o', settings.user, sockets]);
-  await instance.launch(argv);
+  await launchServer(instance, {
+    units: unitsOf(settings),
+    argv,
+    writable: settings.writable,
+    readable: settings.readable,
+  });
 }
 
 async function awaitStart(server: RedisServer): Promise<AgentAnswer> {
