@@ -92,6 +92,7 @@ export const testFiles: Readonly<Record<string, Row>> = {
   'packages/ra/contract/pgsql.test.ts': { tier: 'ci' },
   'packages/ra/contract/redis-administration.test.ts': { tier: 'ci' },
   'packages/ra/contract/redis-model.test.ts': { tier: 'ci' },
+  'packages/ra/contract/redis-settings.test.ts': { tier: 'ci' },
   'packages/ra/contract/redis.test.ts': { tier: 'ci' },
   'packages/ra/contract/shells.test.ts': { tier: 'gate' },
   'packages/ra/contract/templates.test.ts': { tier: 'ci' },
