@@ -1,6 +1,10 @@
-/** Services whose health checks pass while clients cannot connect, on the real daemons of a pair. */
+/** Services whose health checks pass while clients cannot connect, on real daemons. */
+import { chmod, mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import type { StatusReport } from '@systole/api';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { copySettings, mountDatabase, seedDatabase, setUpDatabase } from '../lab/replicated-databases.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 
@@ -172,3 +176,40 @@ property fencing-enabled=false
     expect([[...seen], await cluster.runsOn('address')], await verdicts()).toEqual([[''], holder]);
   }, 600_000);
 });
+
+test(
+  "a database's standby behind a firewall does not count, but is promoted if there is no other",
+  { ...skipIf(notHere, needs('redis-server', 'ss').unmet), timeout: 600_000 },
+  async () => {
+    const nodes = ['n1', 'n2', 'n3'];
+    const work = await mkdtemp(join(tmpdir(), 'systole-redis-'));
+    onTestFinished(() => rm(work, { recursive: true, force: true }));
+    await chmod(work, 0o755);
+    await copySettings(work, 'redis', nodes);
+    const fencing = 'primitive power stonith:fence_netns params socket=POWER\nproperty fencing-enabled=true';
+    const prepare = mountDatabase(work, 'redis', `${work}/$(hostname)-data`);
+    await using cluster = await openCluster(fencing, { nodes, prepare, settings: { timing: { profile: 'wan' } } });
+    const { lab } = cluster;
+    const status = async (): Promise<string> => (await lab.trySystole('n3', ['status'])).stdout;
+    const reached = async (): Promise<number | undefined> =>
+      ((await lab.status('n3')) as Partial<StatusReport> | undefined)?.reachability?.filter(
+        ({ state }) => state === 'reachable',
+      ).length;
+    await seedDatabase(lab, 'redis');
+    await setUpDatabase(lab, 'redis', address);
+    await expect.poll(reached, patiently).toBe(3);
+
+    await filter(lab, 'n2', 'input', 'iifname != lo tcp dport { 6379, 16379 }');
+    await expect
+      .poll(status, patiently)
+      .toMatch(/standby n2: in sync.*only as a last resort \(clients cannot connect/u);
+    expect((await lab.trySystole('n3', ['service', 'move', 'redis', 'n2'])).stderr).toContain(
+      'Check the firewall on n2',
+    );
+
+    await lab.systole('n3', '--wait', 'node', 'standby', 'n3');
+    await expect.poll(status, patiently).toMatch(/not survive the loss of n1.*the replica on n2 is unreachable/u);
+    await lab.powerOff('n1');
+    expect(await cluster.runsOn('redis-ip', 'n3', 'n1')).toBe('n2');
+  },
+);

@@ -122,7 +122,7 @@ export const testFiles: Readonly<Record<string, Row>> = {
   'test/netns/built.test.ts': { tier: 'ci' },
   'test/netns/bundles.test.ts': { tier: 'search' },
   'test/netns/checks-and-roles.test.ts': { tier: 'ci' },
-  'test/netns/client-probes.test.ts': { tier: 'ci' },
+  'test/netns/client-probes.test.ts': { tier: 'ci', cases: { gate: ['standby behind a firewall'] } },
   'test/netns/cluster-file-system.test.ts': { tier: 'search', weight: 'heavy' },
   'test/netns/connection-resets.test.ts': { tier: 'ci' },
   'test/netns/console-service.test.ts': { tier: 'search' },

@@ -114,6 +114,10 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'quorum.witness': 'A witness is unreachable or has failed its check, so the loss of a node may stop the cluster.',
   'mariadb.keptData':
     'A MariaDB server had data that the primary may lack. The agent has moved it aside instead of overwriting it.',
+  'mariadb.keylessTables':
+    'A MariaDB database has tables without a primary key, whose changes the standbys apply slowly.',
+  'mariadb.otherEngines':
+    'A MariaDB database has tables that do not use InnoDB, so a crash or a restart can break replication.',
   'redis.keptData':
     'A Redis server has kept a data set that replication would have replaced. It stays until you delete it.',
   'replica.broken': 'A replica does not receive the changes of its primary, and cannot be promoted.',

@@ -305,7 +305,7 @@ export interface ActionOutcome extends RequestOutcome {
 export interface ActionProgress {
   /** Identifies the procedure that has begun. Its progress is in the status. */
   readonly runId?: string;
-  /** A sentence about the procedure for which a `service` command is waiting. */
+  /** A sentence about what the action is waiting for: another procedure, or a standby that is catching up. */
   readonly waitsFor?: string;
 }
 

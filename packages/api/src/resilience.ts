@@ -55,6 +55,8 @@ export interface FencingProof {
 }
 
 export interface WeakPoint {
+  /** In a preview: the resource whose primary would leave while no replica can take over. */
+  readonly needsReplicaOf?: string;
   /** In a preview: the operation itself would move this service to a node where it cannot start. */
   readonly interrupts?: string;
   readonly text: string;

@@ -35,7 +35,16 @@ export function replicationLabel(replication: Replication): string {
     return `${replicationLabels.broken}, last in sync ${since}`;
   const verified = replication.state === 'in-sync' ? replication.volume?.verified : undefined;
   const detail = verified === undefined ? describeLag(replication) : `verified ${formatMinute(verified.at)}`;
-  const { isPromotable } = replication;
-  const promotion = isPromotable === undefined ? [] : `${isPromotable ? 'can' : 'cannot'} be promoted`;
-  return [replicationLabels[replication.state], detail ?? [], promotion].flat().join(', ');
+  return [replicationLabels[replication.state], detail ?? [], promotionLabel(replication) ?? []].flat().join(', ');
+}
+
+function promotionLabel({ isPromotable, isLastResort }: Replication): string | undefined {
+  if (isLastResort === true) return 'promoted only as a last resort';
+  return isPromotable === undefined ? undefined : `${isPromotable ? 'can' : 'cannot'} be promoted`;
+}
+
+/** The label, with the reason if a database's standby cannot be promoted. */
+export function standbyLabel(replication: Replication): string {
+  const { isPromotable, cause } = replication;
+  return `${replicationLabel(replication)}${isPromotable === false && cause !== undefined ? ` (${cause})` : ''}`;
 }

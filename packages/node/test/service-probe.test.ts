@@ -18,6 +18,7 @@ class Cluster {
   sockets = (_node: string): readonly ServiceSocket[] | undefined => [tcp('0.0.0.0')];
   otherSockets: readonly ServiceSocket[] = [];
   connect = (_from: string, _target: ProbeTarget): ProbeOutcome => 'open';
+  recovering: string | undefined;
   readonly attempts: ProbeTarget[] = [];
   readonly probes: Map<string, ServiceProbe>;
   readonly #service: ProbedService;
@@ -59,6 +60,7 @@ class Cluster {
       callId: this.#service.hasStandbys || self === this.holder ? this.callId : undefined,
       addresses: self === this.holder ? [ip] : [],
       isObserver: true,
+      isRecovering: self === this.recovering,
       others: new Map(
         others.map(([name, { report }]) => [name, probesFact.schema.decode(JSON.stringify(report)) ?? {}]),
       ),
@@ -120,6 +122,21 @@ test.for([
   const script = `primitive rsync systemd:rsync\nprimitive ip ocf:systole:vip params ip=${ip}\ngroup files rsync ip`;
   const services = probedServices(configured(`${script}\nprimitive web systemd:nginx\n${constraint}`));
   expect(services).toMatchObject([{ name: 'files', sharesAddresses }]);
+});
+
+test.for(['mariadb', 'redis', 'pgsql'])('the standbys of %s are probed', (agent) => {
+  const script = `primitive server ocf:systole:${agent}\nclone db server meta promotable=true
+primitive ip ocf:systole:vip params ip=${ip}\ncolocation c inf: ip db:Promoted`;
+  expect(probedServices(configured(script))).toMatchObject([{ name: 'db', hasStandbys: true, database: 'server' }]);
+});
+
+test('a standby that is out of sync keeps its verdict, and is judged again afterwards', () => {
+  const copying = { recovering: 'n2', connect: closedOn('n2') };
+  const cluster = after(new Cluster(3), copying, 120);
+  expect(cluster.verdict('n2')?.state).toBe('reachable');
+  expect(after(cluster, { recovering: undefined, connect: closedOn() }, 1).verdict('n2')?.state).toBe('reachable');
+  expect(after(cluster, { connect: closedOn('n2') }, 120).verdict('n2')).toMatchObject({ isAvoided: true });
+  expect(after(cluster, copying, 120).verdict('n2')).toMatchObject({ isAvoided: true });
 });
 
 test('such an address is unreachable only if the service has listened on it, or does so on another node', () => {

@@ -3,6 +3,7 @@ import type { LossProblem, StandbyProblem } from '@systole/api';
 import { clusterOption, configuredNames, describeProcedure, type Procedure } from '@systole/cib';
 import { withPartNames } from '@systole/diagnostics/findings/part-names';
 import { replicaTitle, resynchronizingOn, soleCopiesOn } from '@systole/diagnostics/findings/replicas';
+import { describeWait, laggingSuccessor } from '@systole/diagnostics/findings/switchover';
 import { type ClusterState, observedRows } from '@systole/pe';
 import { describeOutage, lostServices, type Snapshot, stateOf } from './services.ts';
 
@@ -22,8 +23,10 @@ export type ObstacleCode =
   | 'maintenance'
   | 'unmanaged'
   | 'offline'
-  /** The node has a service's current data, and the other nodes only replicas that are out of sync. */
+  /** The node has a service's current data, and the other nodes only replicas that cannot take over. */
   | 'soleCopy'
+  /** A standby that could take over has a backlog, and writes would pause until it has applied that. */
+  | 'backlog'
   /** The node's copy of a volume is being resynchronized. */
   | 'resync'
   | 'placement'
@@ -66,10 +69,12 @@ export function obstaclesTo(node: string, facts: ClusterFacts): readonly Obstacl
   const { procedure } = cib.status;
   const rows = withPartNames(observedRows(state), cib.configuration);
   const lost = procedure?.node === node ? lostServices(procedure, state) : [];
+  const lagging = laggingSuccessor(rows, [node]);
   return [
     ...when(!isIdle || loss === undefined, 'busy', 'the cluster is busy, has no quorum, or has an unclean node'),
     ...immovable(node, state, offline.length < others.length),
     ...soleCopiesOn(rows, [node]).map(({ text }): Obstacle => ({ code: 'soleCopy', text })),
+    ...(lagging === undefined ? [] : when(true, 'backlog', describeWait(lagging))),
     ...resynchronizingOn(rows, [node]).map((copy): Obstacle => ({ code: 'resync', text: replicaTitle(copy) })),
     // A service that is bound to its local data is a problem of placement. The kind `data` is for what a service writes besides.
     ...(loss ?? []).flatMap(({ kind, text, fix, isFailureOnly }) =>

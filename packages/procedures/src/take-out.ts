@@ -2,7 +2,7 @@
 import { type ResourceRow, witnessTest } from '@systole/api';
 import { isFenceDevice } from '@systole/api/resource-rows';
 import { clusterOption, configuredNames, withoutInput, withQuorum } from '@systole/cib';
-import { awaitedReplica } from '@systole/diagnostics/findings/replicas';
+import { awaitedReplica, catchUpTimeoutMs } from '@systole/diagnostics/findings/switchover';
 import { SystoleError } from '@systole/kernel';
 import type { ClusterState } from '@systole/pe';
 import { call, type ClusterSettings, type Observation, type Steps } from './host.ts';
@@ -21,8 +21,6 @@ export interface Survey {
 const verifyTimeoutMs = 40_000;
 /** How long the membership may lag behind an action. A node that is not seen to leave by then has already returned. */
 const departureMs = 5000;
-/** Enough for a replica that has just returned, but not for a full copy. */
-const catchUpTimeoutMs = 60_000;
 const pollMs = 500;
 
 export const factsOf = ({ cib, status, settings, isIdle, wall }: Observation, node?: string): ClusterFacts => ({
@@ -181,12 +179,24 @@ export const watching = (seen: Observation, mayStop: readonly string[] = []): Re
  * caller warns of what is left, or refuses. `only` limits this to some primitives.
  */
 export function* awaitReplicas(run: Run, nodes: readonly string[], only?: readonly string[]): Steps {
-  const awaitedIn = (seen: Observation): string | undefined => awaitedReplica(seen, nodes, only);
-  const awaited = run.options.isForced ? undefined : awaitedIn(yield* run.observe());
+  if (run.options.isForced) return;
+  const first = yield* run.observe();
+  let awaited = awaitedReplica(first, nodes, only);
   if (awaited === undefined) return;
   const { timeoutMs = catchUpTimeoutMs } = run.options;
-  yield* call('remark', `waiting up to ${Math.round(timeoutMs / 1000)} s, because ${awaited}`);
-  yield* run.poll((seen) => awaitedIn(seen) === undefined, timeoutMs);
+  // Under a steady load, a small backlog may never end. It only prolongs the switchover, so a longer timeout does not apply to it.
+  const limitIn = (seen: Observation): number =>
+    awaitedReplica(seen, nodes, only, true) === undefined ? Math.min(timeoutMs, catchUpTimeoutMs) : timeoutMs;
+  yield* call('remark', `waiting up to ${Math.round(limitIn(first) / 1000)} s, because ${awaited}`);
+  for (;;) {
+    yield* call('sleep', pollMs);
+    const seen = yield* run.observe();
+    const reason = awaitedReplica(seen, nodes, only);
+    if (reason === undefined) return;
+    if (seen.now - first.now > limitIn(seen))
+      return yield* call('remark', `warning: stopped waiting, although ${reason}`);
+    if (reason !== awaited) yield* call('progress', `waiting: ${(awaited = reason)}`);
+  }
 }
 
 export const movingStep = (node: string): string => `moving resources off ${node}`;

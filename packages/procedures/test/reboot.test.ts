@@ -338,6 +338,19 @@ describe('a command that waits for the turn', () => {
     ...more,
   });
 
+  test('lets a standby apply its backlog first, for a limited time', () => {
+    const server = ['primitive db ocf:systole:mariadb op monitor interval=10s', 'clone dbs db meta promotable=true'];
+    const primary = withAttributeUpdate(cluster([...base, ...server]), { node: 'n1', values: { 'master-db': '1000' } });
+    const values = { 'master-db': '100', 'replication-db': 'in-sync lag=4s' };
+    const cib = settled(withAttributeUpdate(primary, { node: 'n2', values }), present);
+    const waiter = new TurnWaiter(requestOf('n1'), present.now);
+    expect([0, 59_000, 61_000].map((ms) => waiter.decide(later(ms, { cib })))).toMatchObject([
+      { type: 'wait' },
+      { type: 'wait', reason: 'the replica of db on n2 is at least 4 s behind' },
+      { type: 'commit' },
+    ]);
+  });
+
   test('lets nodes without services go first', () => {
     const waiter = new TurnWaiter(requestOf('n1'), present.now);
     expect([waiter.decide(facts).type, waiter.decide(later(5000)).type]).toEqual(['wait', 'commit']);

@@ -78,6 +78,7 @@ export async function previewResilience(
     ...soleCopies.map(({ resource, text }) => ({
       text: `${namesIn(current.report).of(resource)} would have no up-to-date primary, because ${text}`,
       fix: 'wait until a replica is in sync',
+      needsReplicaOf: resource,
     })),
     ...moves,
     ...dataLeftBehind(current, after),

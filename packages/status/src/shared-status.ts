@@ -10,6 +10,7 @@ import { type Cib, dataNodesOf, leftRunning } from '@systole/cib';
 import { noFacts, type FindingFacts } from '@systole/diagnostics/findings/facts';
 import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { databaseFindings } from '@systole/diagnostics/findings/kept-data';
+import { mariadbFindings } from '@systole/diagnostics/findings/mariadb';
 import { localDataIn } from '@systole/diagnostics/findings/local-data';
 import { postgresqlFindings } from '@systole/diagnostics/findings/postgresql';
 import { volumeFindings } from '@systole/diagnostics/findings/volume-copies';
@@ -194,7 +195,12 @@ export class SharedStatus {
       ...promotionFacts(node.cib),
       localData: localDataIn(node.cib),
       dataNodes: dataNodesOf(node.cib.configuration),
-      databases: [...postgresqlFindings(node.cib), ...databaseFindings(node.cib), ...volumeFindings(node.cib)],
+      databases: [
+        ...postgresqlFindings(node.cib),
+        ...databaseFindings(node.cib),
+        ...mariadbFindings(node.cib),
+        ...volumeFindings(node.cib),
+      ],
       ...memberFacts(messaging, (id) => node.nodeName(id)),
       ...(isOverCorosync && messaging.links.every(({ up }) => !up) ? { isWithoutCorosync: true } : {}),
     };

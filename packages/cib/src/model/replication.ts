@@ -14,8 +14,12 @@ export interface Replication {
   readonly state: (typeof replicationStates)[number];
   readonly lagSeconds?: number;
   readonly lagBytes?: number;
-  /** For a standby of a bundled database agent: whether it could take over now. */
+  /** For a standby of a bundled database agent: whether it could take over now, and serve clients. */
   readonly isPromotable?: boolean;
+  /** It does not count as promotable, because it is behind or unreachable, but a failover promotes it if there is no other. */
+  readonly isLastResort?: true;
+  /** The client probes cannot connect to it. */
+  readonly isUnreachable?: true;
   readonly cause?: string;
   /** Identify the cause for programs, if the agent reports them. */
   readonly codes?: readonly string[];
@@ -83,14 +87,18 @@ export function copyContents(report: Partial<Replication> = {}): 'nothing' | 'pa
 export const isStale = (replication: Replication | undefined): boolean =>
   replication !== undefined && !['in-sync', 'asynchronous', 'unknown'].includes(replication.state);
 
-/** Whether any node reports a stale replica. The report may be left over from an instance that no longer runs. */
-export const hasStaleReplica = ({ nodes }: Status): boolean =>
+/** Whether a replica counts as a successor if its primary is lost now. A database's standby has a verdict, and any other only its report. */
+export const canTakeOver = (replication: Replication | undefined): boolean =>
+  replication?.isPromotable ?? !isStale(replication);
+
+/** In a planned switchover, the primary also brings an asynchronous standby in sync. */
+export const isSwitchoverTarget = (replication: Replication | undefined): boolean =>
+  canTakeOver(replication) || (replication?.state === 'asynchronous' && replication.isUnreachable !== true);
+
+/** Whether any node has a replication report. It may be left over from an instance that no longer runs. */
+export const hasReplicas = ({ nodes }: Status): boolean =>
   nodes.some(({ transientAttributes }) =>
-    transientAttributes.some(({ pairs }) =>
-      pairs.some(
-        ({ name = '', value }) => name.startsWith(replicationAttribute('')) && isStale(parseReplication(value)),
-      ),
-    ),
+    transientAttributes.some(({ pairs }) => pairs.some(({ name = '' }) => name.startsWith(replicationAttribute('')))),
   );
 
 function excerpt(raw: string): string {

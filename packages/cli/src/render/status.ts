@@ -5,7 +5,7 @@
 import { styleText } from 'node:util';
 import type { Incident, NodeRow, Resilience, ResourceRow, ServiceRow, StatusReport, StatusFinding } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
-import { isFenceDevice, replicationLabel } from '@systole/api/resource-rows';
+import { isFenceDevice, replicationLabel, standbyLabel } from '@systole/api/resource-rows';
 import { describeAddresses, describeUnhealthy, isRunning, serviceRemark } from '@systole/api/service-rows';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
 import { remedies, sinceText } from '@systole/diagnostics/findings/format';
@@ -159,7 +159,7 @@ const standbyRows = (resources: readonly ResourceRow[], service: string): readon
   resources
     .flatMap(({ partOf, nodes, replication }) =>
       partOf?.service === service && replication?.isPromotable !== undefined
-        ? `standby ${nodes.join()}: ${replicationLabel(replication)}`
+        ? `standby ${nodes.join()}: ${standbyLabel(replication)}`
         : [],
     )
     .toSorted()
@@ -292,7 +292,14 @@ const notes = (resource: ResourceRow, view: StatusView, paint: Paint): string =>
     ...resource.flags.map((flag) => paint(flag === 'failed' || flag === 'blocked' ? 'red' : 'yellow', flag)),
     ...(resource.replication === undefined
       ? []
-      : [paint(resource.replication.state === 'in-sync' ? 'green' : 'yellow', replicationLabel(resource.replication))]),
+      : [
+          paint(
+            resource.replication.state === 'in-sync' && resource.replication.isPromotable !== false
+              ? 'green'
+              : 'yellow',
+            replicationLabel(resource.replication),
+          ),
+        ]),
     ...(isFenceDevice(resource) && resource.nodes.length > 1
       ? [paint('dim', 'a fence device may be on several nodes')]
       : []),

@@ -1,6 +1,6 @@
 /** Delays or refuses a change that would move a primary to a replica that is broken, or that may not be promoted yet. */
-import { type Cib, hasStaleReplica, withQuorum } from '@systole/cib';
-import { awaitedReplica } from '@systole/diagnostics/findings/replicas';
+import { type Cib, hasReplicas, withQuorum } from '@systole/cib';
+import { awaitedReplica } from '@systole/diagnostics/findings/switchover';
 import { isSteady } from '@systole/diagnostics/findings/running';
 import { SystoleError } from '@systole/kernel';
 import type { Target } from '@systole/language/edits/move';
@@ -8,7 +8,7 @@ import { present } from '../host/time-zone.ts';
 import type { Context } from './context.ts';
 
 export async function refuseBrokenPromotion(context: Context, before: Cib, after: Cib): Promise<void> {
-  if (!hasStaleReplica(before.status)) return;
+  if (!hasReplicas(before.status)) return;
   const { checkPromotions } = await import('@systole/diagnostics/questions/broken-promotions');
   const warning = checkPromotions(
     withQuorum(before, true),
@@ -26,7 +26,7 @@ export async function refuseBrokenTarget(
   ids: readonly string[],
   { node = '', isTemporary }: Target,
 ): Promise<void> {
-  if (!hasStaleReplica(cib.status)) return;
+  if (!hasReplicas(cib.status)) return;
   const { brokenPromotionRefusal, mayBeDeferred, unfitTarget } =
     await import('@systole/diagnostics/questions/broken-promotions');
   const replica = unfitTarget(cib, ids, node, present());

@@ -1,5 +1,5 @@
 /** Predicts which running services the policy engine could not recover after the loss of a node. */
-import { type Cib, type NodeState, policyInput, resourceIdOf } from '@systole/cib';
+import { canTakeOver, type Cib, type NodeState, policyInput, resourceIdOf } from '@systole/cib';
 import { defined, invariant } from '@systole/kernel';
 import {
   applyTransition,
@@ -12,7 +12,7 @@ import {
   servicesIn,
 } from '@systole/pe';
 import { isKnownToRun, type Service } from '@systole/pe/services';
-import { isOutOfSync, type Replica, replicasIn } from '../findings/replicas.ts';
+import { type Replica, replicasIn } from '../findings/replicas.ts';
 import { namesOf } from './names.ts';
 import { checkTestedBy, nodeChecks, withPassingChecks } from './node-checks.ts';
 import { describeOwnConstraint } from './own-constraints.ts';
@@ -64,7 +64,9 @@ function strandedIn(state: ClusterState, lostNode: string, present: Present): St
     .map(({ name }) => name);
   // A passive site promotes no replica, so there the state of the replicas does not matter.
   const withPrimary = [...services.values()].filter(({ rows }) => rows.some(({ role }) => role === 'Promoted'));
-  const stale = replicasIn(withPrimary.flatMap(({ rows }) => rows)).filter(isOutOfSync);
+  const stale = replicasIn(withPrimary.flatMap(({ rows }) => rows)).filter(
+    ({ replication }) => !canTakeOver(replication),
+  );
   const staleSuccessorOf = (name: string): Replica | undefined =>
     stale.find(({ resource, node }) => resource === name && services.get(name)?.servers.includes(node));
   const isServed = (name: string): boolean =>

@@ -1,11 +1,11 @@
-/** Replicas that are not in sync: their findings, and the services that have no other current copy than the primary. */
+/** Replicas that are not in sync or cannot take over: their findings, and the services that depend on their primary alone. */
 import type { ResourceRow, StatusFinding, StatusReport } from '@systole/api';
 import { describeLag } from '@systole/api/resource-rows';
-import { isStale, keptBlocksDirectory, type Replication } from '@systole/cib';
+import { isStale, isSwitchoverTarget, keptBlocksDirectory, type Replication } from '@systole/cib';
 import { defined, sh } from '@systole/kernel';
 import { isKnownToRun, serviceNameOf } from '@systole/pe/services';
 import { isSteady } from './running.ts';
-import { type VolumeCopy, volumeCopyAdvice, volumePromotionAdvice } from './volume-copies.ts';
+import { type VolumeCopy, volumeCopyAdvice } from './volume-copies.ts';
 
 export interface Replica {
   /** The primitive. */
@@ -24,21 +24,30 @@ export const replicasIn = (rows: readonly ResourceRow[]): readonly Replica[] =>
     return replication === undefined ? [] : nodes.map((node) => ({ ...subject, node, replication }));
   });
 
-const isVolumeCopy = (replica: Replica): replica is Replica & VolumeCopy => replica.replication.volume !== undefined;
+export const isVolumeCopy = (replica: Replica): replica is Replica & VolumeCopy =>
+  replica.replication.volume !== undefined;
 
 export const isOutOfSync = ({ replication }: { readonly replication?: Replication | undefined }): boolean =>
   isStale(replication);
 
-/** The replicas of a service outside these nodes, if all of them are out of sync. Otherwise none. */
-export function staleReplicas(
+/** The replicas of a service outside these nodes, if none of them is fit. Otherwise none. */
+export function unfitReplicas(
   rows: readonly ResourceRow[],
   resource: string,
+  isFit: (replication: Replication | undefined) => boolean,
   without: readonly string[] = [],
 ): readonly Replica[] {
   const others = rows.filter(
     (row) => serviceNameOf(row) === resource && isKnownToRun(row) && !row.nodes.some((node) => without.includes(node)),
   );
-  return others.every(isOutOfSync) ? replicasIn(others) : [];
+  return others.some(({ replication }) => isFit(replication)) ? [] : replicasIn(others);
+}
+
+/** The replicas on other nodes of the services whose primary is on these. */
+export function successorsOf(rows: readonly ResourceRow[], nodes: readonly string[]): readonly Replica[] {
+  const leaving = rows.filter((row) => row.role === 'Promoted' && row.nodes.some((node) => nodes.includes(node)));
+  const names = new Set(leaving.map(serviceNameOf));
+  return replicasIn(rows).filter(({ resource, node }) => names.has(resource) && !nodes.includes(node));
 }
 
 /** A service whose current data would be offline. */
@@ -55,13 +64,19 @@ const isSource = (row: ResourceRow): boolean =>
 const dataName = (resource: string, replication: Replication | undefined): string =>
   replication?.volume === undefined ? resource : `${replication.volume.service}'s data`;
 
-/** The services that have their current data on one of these nodes, and only stale replicas on the others. */
+/** The services that have their current data on one of these nodes, and no replica that could take over on the others. */
 export function soleCopiesOn(rows: readonly ResourceRow[], nodes: readonly string[]): readonly SoleCopy[] {
   const primaries = rows.filter((row) => isSource(row) && row.nodes.some((node) => nodes.includes(node)));
   return [...Map.groupBy(primaries, serviceNameOf)].flatMap(([resource, [primary]]) => {
-    const replicas = staleReplicas(rows, resource, nodes);
-    const text = `${primary?.nodes.join()} has the only current copy of ${dataName(primary?.partOf?.service ?? resource, primary?.replication)}: ${describeReplicas(replicas)}`;
-    return replicas.length === 0 ? [] : [{ resource, replicas, text }];
+    const replicas = unfitReplicas(rows, resource, isSwitchoverTarget, nodes);
+    const [holder, name] = [
+      primary?.nodes.join(),
+      dataName(primary?.partOf?.service ?? resource, primary?.replication),
+    ];
+    const problem = replicas.every(isOutOfSync)
+      ? `${holder} has the only current copy of ${name}`
+      : `no standby of ${name} can take over from ${holder}`;
+    return replicas.length === 0 ? [] : [{ resource, replicas, text: `${problem}: ${describeReplicas(replicas)}` }];
   });
 }
 
@@ -70,32 +85,6 @@ export const resynchronizingOn = (rows: readonly ResourceRow[], nodes: readonly 
   replicasIn(rows).filter(
     (one) => isVolumeCopy(one) && one.replication.state === 'catching-up' && nodes.includes(one.node),
   );
-
-/** Why a primary on these nodes should stay there a little longer: the replica that has to take over is starting or catching up. */
-export function awaitedReplica(
-  { status, isIdle }: { readonly status: Pick<StatusReport, 'resources' | 'nodes'>; readonly isIdle: boolean },
-  nodes: readonly string[],
-  only?: readonly string[],
-): string | undefined {
-  const resources = status.resources.filter((row) => only?.includes(serviceNameOf(row)) ?? true);
-  const behind = [
-    ...soleCopiesOn(resources, nodes).flatMap(({ replicas }) => replicas),
-    ...resynchronizingOn(resources, nodes),
-  ].find(({ replication }) => replication.state === 'catching-up');
-  if (behind !== undefined) return replicaTitle(behind);
-  // A stopped instance has no row, and only a busy cluster may be about to start it.
-  const hasTarget = status.nodes.some(
-    ({ name, state, standby }) => state === 'online' && standby !== true && !nodes.includes(name),
-  );
-  if (isIdle || !hasTarget) return undefined;
-  const isLeaving = (row: ResourceRow): boolean => row.nodes.some((node) => nodes.includes(node));
-  const isAlone = (name: string): boolean =>
-    resources.every((row) => serviceNameOf(row) !== name || isLeaving(row) || !isKnownToRun(row));
-  const alone = resources
-    .filter((row) => row.role === 'Promoted' && isLeaving(row))
-    .find((row) => isAlone(serviceNameOf(row)));
-  return alone && `no replica of ${alone.partOf?.service ?? serviceNameOf(alone)} has started that could take over`;
-}
 
 /** The services for which the step from `before` to `after` takes the only current copy out of service. */
 export const soleCopiesLost = (before: readonly ResourceRow[], after: readonly ResourceRow[]): readonly SoleCopy[] =>
@@ -107,7 +96,7 @@ export const soleCopiesLost = (before: readonly ResourceRow[], after: readonly R
           row.nodes.join() === old.nodes.join() &&
           (old.role !== 'Promoted' || row.role === 'Promoted'),
       );
-    if (!rows.some(isOutOfSync)) return [];
+    if (rows.every(({ replication }) => isSwitchoverTarget(replication))) return [];
     return soleCopiesOn(
       rows,
       rows.filter((row) => !stays(row)).flatMap(({ nodes }) => nodes),
@@ -123,17 +112,23 @@ const phrases: Readonly<Record<Replication['state'], string>> = {
   unknown: 'is not monitored',
 };
 
+function phraseOf({ state, isPromotable, isUnreachable }: Replication): string {
+  if (isStale({ state })) return phrases[state];
+  if (isUnreachable === true) return 'is unreachable';
+  return state === 'in-sync' && isPromotable === false ? 'cannot be promoted' : phrases[state];
+}
+
 export const replicaTitle = ({ resource, service = resource, node, replication }: Replica): string =>
-  `the replica of ${dataName(service, replication)} on ${node} ${phrases[replication.state]}`;
+  `the replica of ${dataName(service, replication)} on ${node} ${phraseOf(replication)}`;
 
 /** Without the lag and the progress, so that the text stays the same while the problem lasts. */
 export const describeReplicas = (replicas: readonly Replica[]): string =>
   replicas
-    .map(({ node, replication: { state, cause, volume } }) =>
-      cause === undefined || (volume !== undefined && state === 'catching-up')
-        ? `the replica on ${node} ${phrases[state]}`
-        : `the replica on ${node} ${phrases[state]} (${cause})`,
-    )
+    .map(({ node, replication }) => {
+      const { state, cause, volume } = replication;
+      const isBrief = cause === undefined || (volume !== undefined && state === 'catching-up');
+      return `the replica on ${node} ${phraseOf(replication)}${isBrief ? '' : ` (${cause})`}`;
+    })
     .join(', ');
 
 export function replicaAdvice(replica: Replica): string {
@@ -141,26 +136,17 @@ export function replicaAdvice(replica: Replica): string {
     resource,
     service = resource,
     node,
-    replication: { state },
+    replication: { state, isUnreachable },
   } = replica;
   if (isVolumeCopy(replica) && state !== 'invalid') return volumeCopyAdvice(replica);
+  if (isUnreachable === true) return `check the firewall on ${node}, and the addresses that ${service} listens on`;
+  if (state === 'in-sync' || state === 'asynchronous')
+    return `wait until the replica of ${service} on ${node} can be promoted`;
   if (state === 'catching-up') return `wait until the replica of ${service} on ${node} is in sync`;
   return state === 'invalid'
     ? `fix the agent: replication-${resource} must be in-sync, asynchronous, catching-up or broken, optionally followed by " lag=45s" and ": CAUSE"`
     : `repair the replication of ${service} on ${node}; the warning then clears by itself`;
 }
-
-/** What to do about a clone that has no primary, because no replica is in sync. */
-export const stalePromotionAdvice = (
-  clone: string,
-  replicas: readonly Replica[],
-  { nodes }: Pick<StatusReport, 'nodes'>,
-): string =>
-  volumePromotionAdvice(
-    replicas.filter(isVolumeCopy),
-    nodes.filter(({ state }) => state === 'online').map(({ name }) => name),
-  ) ??
-  `bring back the former primary, which has the newest data; to see why it does not run: ${sh`systole explain ${clone}`}. If it is lost permanently, promote a replica manually, which loses the writes that it has missed (docs/how-to/troubleshooting.md)`;
 
 /** A replica that is catching up needs no attention while another one could take over. */
 export const replicaFindings = ({ resources }: Pick<StatusReport, 'resources'>): readonly StatusFinding[] =>
@@ -172,7 +158,10 @@ export const replicaFindings = ({ resources }: Pick<StatusReport, 'resources'>):
       const hasSpare =
         resources.some(
           (row) =>
-            serviceNameOf(row) === resource && row.role === 'Unpromoted' && isKnownToRun(row) && !isOutOfSync(row),
+            serviceNameOf(row) === resource &&
+            row.role === 'Unpromoted' &&
+            isKnownToRun(row) &&
+            isSwitchoverTarget(row.replication),
         ) && !isVolumeCopy(replica);
       return {
         code: codes[replication.state] ?? 'replica.broken',

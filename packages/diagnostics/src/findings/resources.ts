@@ -10,7 +10,8 @@ import type { FindingFacts } from './facts.ts';
 import { healthCheckFinding } from './health-checks.ts';
 import { awaitedDataNode } from './local-data.ts';
 import { groupNames } from './names.ts';
-import { isOutOfSync, stalePromotionAdvice, staleReplicas } from './replicas.ts';
+import { missingPrimaryAdvice } from './missing-primary.ts';
+import { isOutOfSync, unfitReplicas } from './replicas.ts';
 import { requestedBy } from './requested-by.ts';
 import { isFailureIgnored, isSteady } from './running.ts';
 
@@ -323,7 +324,9 @@ function unpromotedFindings(report: StatusReport, facts: FindingFacts): readonly
     ({ name, state }) => state === 'no-primary' && !aboutToStart(report).includes(name),
   );
   return [...Map.groupBy(services, ({ name, rows }) => rows[0]?.within ?? name)].map(([clone, members]) => {
-    const stale = members.flatMap(({ name, rows }) => staleReplicas(rows, name));
+    const stale = members.flatMap(({ name, rows }) =>
+      unfitReplicas(rows, name, (replication) => !isOutOfSync({ replication })),
+    );
     const finding: StatusFinding = {
       code: 'resource.unpromoted',
       level: 'error',
@@ -332,7 +335,7 @@ function unpromotedFindings(report: StatusReport, facts: FindingFacts): readonly
           ? `${clone} is running but has no promoted instance`
           : `${namesIn(report).of(clone)} is not mounted on any node`,
       ...(stale.length > 0
-        ? { cause: 'no replica is in sync', advice: stalePromotionAdvice(clone, stale, report) }
+        ? { cause: 'no replica is in sync', advice: missingPrimaryAdvice(clone, stale, report) }
         : { advice: `for details: ${sh`systole explain ${namesIn(report).serviceOf(clone)}`}` }),
       about: { resource: clone },
       cures: [],

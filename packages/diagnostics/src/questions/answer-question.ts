@@ -31,6 +31,7 @@ export type Question =
       /** Whether agents may be run to get their metadata. */
       readonly asksAgents: boolean;
       readonly reader?: AclUser;
+      readonly mayWait?: boolean;
     }
   | { readonly type: 'agents'; readonly name: string | undefined }
   | { readonly type: 'difference'; readonly before: Configuration; readonly after: Configuration }

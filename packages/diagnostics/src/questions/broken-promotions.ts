@@ -1,11 +1,11 @@
 /** Finds the planned moves that would hand a primary's role to a replica that is broken, or that may not be promoted yet. */
-import { type Cib, parseScore, policyInput, soleCopyId, volumesOf } from '@systole/cib';
+import { type Cib, isSwitchoverTarget, parseScore, policyInput, soleCopyId, volumesOf } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { observedRows, publishedScore, readClusterState } from '@systole/pe';
 import { serviceNameOf } from '@systole/pe/services';
 import { withPartNames } from '../findings/part-names.ts';
-import { describeReplicas, isOutOfSync, type Replica, replicasIn } from '../findings/replicas.ts';
+import { describeReplicas, type Replica, replicasIn } from '../findings/replicas.ts';
 import type { Present } from '../decision/plan.ts';
 import { settled } from '../decision/stranded-services.ts';
 
@@ -18,23 +18,26 @@ const isPrimaryOf = (resource: string, row: ObservedRow): boolean =>
   serviceNameOf(row) === resource && row.role === 'Promoted' && !row.failed;
 
 /** Only for services that have a working primary. Without one, a promotion is a failover, which the agent decides. */
-const replicasOutOfSync = (rows: readonly ObservedRow[]): readonly Replica[] =>
-  replicasIn(rows.filter(({ role }) => role !== 'Promoted')).filter(
-    (one) => isOutOfSync(one) && rows.some((row) => isPrimaryOf(one.resource, row)),
+const standbysIn = (rows: readonly ObservedRow[]): readonly Replica[] =>
+  replicasIn(rows.filter(({ role }) => role !== 'Promoted')).filter((one) =>
+    rows.some((row) => isPrimaryOf(one.resource, row)),
   );
 
-const isBroken = ({ replication }: Replica): boolean => replication.state === 'broken';
+const isBroken = ({ replication }: Replica): boolean =>
+  replication.state === 'broken' || replication.isUnreachable === true;
 
-/** A replica that is catching up is a valid destination if its agent allows that, which a volume never does. */
-function unfitReplicas(cib: Cib, present: Present): readonly Replica[] {
+/** Without a verdict, a replica that is catching up is a valid destination if its agent allows that, which a volume never does. */
+function unfitTargets(cib: Cib, present: Present): readonly Replica[] {
   const state = readClusterState(policyInput(cib, 'recorded'), present);
   const hasScore = ({ resource, node }: Replica): boolean => {
     const host = state.nodeByName.get(node);
     const instance = host?.running.find(({ configId }) => configId === resource);
     return (parseScore((host && instance && publishedScore(instance, host)) ?? '') ?? -1) >= 0;
   };
-  return replicasOutOfSync(withPartNames(observedRows(state), cib.configuration)).filter(
-    (one) => !mayBeDeferred(one) || !hasScore(one),
+  const isAllowed = (one: Replica): boolean =>
+    one.replication.isPromotable === undefined && mayBeDeferred(one) && hasScore(one);
+  return standbysIn(withPartNames(observedRows(state), cib.configuration)).filter(
+    (one) => !isSwitchoverTarget(one.replication) && !isAllowed(one),
   );
 }
 
@@ -44,12 +47,18 @@ export const mayBeDeferred = (replica: Replica): boolean =>
 
 /** The replica on `node` that keeps these resources from moving there. A service cannot move ahead of its volume. */
 export const unfitTarget = (cib: Cib, ids: readonly string[], node: string, present: Present): Replica | undefined =>
-  unfitReplicas(cib, present).find(
+  unfitTargets(cib, present).find(
     (one) => one.node === node && (ids.includes(one.resource) || ids.includes(one.replication.volume?.service ?? '')),
   );
 
+function remedyFor({ node, replication: { state, isUnreachable } }: Replica): string {
+  if (isUnreachable === true) return `Check the firewall on ${node} first`;
+  if (state === 'broken') return 'Repair the replication first';
+  return state === 'in-sync' ? 'Wait until it can be promoted' : 'Wait until it is in sync';
+}
+
 export const brokenPromotionRefusal = (replica: Replica): string =>
-  `${replica.service ?? replica.resource} would have to be promoted on ${replica.node}, and could lose data or be left without a primary, because ${describeReplicas([replica])}. ${isBroken(replica) ? 'Repair the replication first' : 'Wait until it is in sync'}`;
+  `${replica.service ?? replica.resource} would have to be promoted on ${replica.node}, and could lose data or be left without a primary, because ${describeReplicas([replica])}. ${remedyFor(replica)}`;
 
 /** A replica that its agent has ruled out is no better a destination: the service would then have no primary at all. */
 const asIfPromotable = (cib: Cib, replicas: readonly Replica[]): Cib =>
@@ -65,9 +74,9 @@ function withoutSoleCopyRecords(cib: Cib): Cib {
   return records.size === 0 ? cib : { ...cib, configuration: { ...configuration, constraints } };
 }
 
-/** Why the step from `before` to `after` must be refused, if it must. The policy engine runs only if a replica is not in sync. */
+/** Why the step from `before` to `after` must be refused, if it must. The policy engine runs only if a replica cannot take over. */
 export function refusalOfBrokenPromotion(before: Cib, after: Cib, present: Present): string | undefined {
-  const unfit = unfitReplicas(before, present);
+  const unfit = unfitTargets(before, present);
   if (unfit.length === 0) return undefined;
   const promotedIn = (cib: Cib): readonly Replica[] => {
     const rows = rowsIn(settled(asIfPromotable(cib, unfit), present), present);

@@ -22,6 +22,7 @@ import {
   policyInput,
   readableCib,
   resourceIdOf,
+  isSwitchoverTarget,
 } from '@systole/cib';
 import { defined, sh, SystoleError } from '@systole/kernel';
 import { type CleanUpTarget, cleanUpTargets } from '@systole/language/edits/clean-up';
@@ -44,10 +45,12 @@ import { diffItems } from '../decision/diff.ts';
 import type { Present } from '../decision/plan.ts';
 import { stepsOf } from '../decision/steps.ts';
 import { settled } from '../decision/stranded-services.ts';
-import { isOutOfSync, soleCopiesLost } from '../findings/replicas.ts';
+import { type Replica, soleCopiesLost } from '../findings/replicas.ts';
+import { catchUpTimeoutMs, describeWait } from '../findings/switchover.ts';
 import { forecastOf } from '../outcome/forecast.ts';
 import type { Forecast } from '../outcome/verdict.ts';
 import type { AgentCatalog } from './agent-forms.ts';
+import { awaitedStandby } from './awaited-standby.ts';
 import { refusalOfBrokenPromotion, rowsIn } from './broken-promotions.ts';
 import { keepingSecrets, maskedLine, replacedIn } from './draft-secrets.ts';
 
@@ -62,6 +65,8 @@ export interface PlanInput {
   readonly agents?: AgentCatalog;
   /** The caller, if ACL roles hide part of the configuration from them. */
   readonly reader?: AclUser;
+  /** Whether a switchover may wait for its target to catch up. */
+  readonly mayWait?: boolean;
 }
 
 export interface DraftPlan {
@@ -79,6 +84,8 @@ export interface DraftPlan {
   readonly beyondOperating?: string;
   /** Whether the draft contains a secret. Its plan shows whether that equals the stored one. */
   readonly entersSecret?: boolean;
+  /** The standby that has to catch up first. The plan assumes that it has, so it must be made again before it is applied. */
+  readonly awaited?: Replica;
 }
 
 /** @throws SystoleError, LanguageProblem or LanguageProblems if the draft is invalid. */
@@ -100,6 +107,9 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
   // Never run the policy engine on an invalid configuration. Missing and rejected parameters are shown in the form instead.
   if (refusal !== undefined && admission.errors.some(({ parameter }) => parameter === undefined))
     throw new SystoleError(refusal.code, refusal.message, { details: refusal.details });
+  const waiting = input.mayWait === true && 'lines' in draft ? awaitedStandby(cib, after, present) : undefined;
+  if (waiting !== undefined)
+    return withWait(planDraft(draft, { ...input, cib: waiting.caughtUp, mayWait: false }), waiting.standby);
   const readable = (whole: Configuration): Configuration =>
     reader === undefined
       ? whole
@@ -165,11 +175,21 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
   };
 }
 
+function withWait({ plan, ...rest }: DraftPlan, awaited: Replica): DraftPlan {
+  const text = `this first waits up to ${catchUpTimeoutMs / 1000} s, because ${describeWait(awaited)}`;
+  const finding: Finding = { level: 'warning', id: awaited.resource, text, advice: '' };
+  return { ...rest, plan: { ...plan, findings: [finding, ...plan.findings] }, awaited };
+}
+
 function soleCopyWarnings(before: Cib, after: Cib, present: Present): readonly Finding[] {
   const rows = rowsIn(before, present);
-  return (rows.some(isOutOfSync) ? soleCopiesLost(rows, rowsIn(settled(after, present), present)) : []).map(
-    ({ resource, text }) => ({ level: 'warning', id: resource, text, advice: 'wait until a replica is in sync' }),
-  );
+  const isAtRisk = rows.some(({ replication }) => !isSwitchoverTarget(replication));
+  return (isAtRisk ? soleCopiesLost(rows, rowsIn(settled(after, present), present)) : []).map(({ resource, text }) => ({
+    level: 'warning',
+    id: resource,
+    text,
+    advice: 'wait until a replica is in sync',
+  }));
 }
 
 const lookUpIn =

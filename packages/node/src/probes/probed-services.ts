@@ -3,6 +3,7 @@ import {
   allPrimitives,
   type Cib,
   type Configuration,
+  databaseAgents,
   declaresHotStandby,
   failsClients,
   healthOf,
@@ -28,6 +29,8 @@ export interface ProbedService {
   readonly name: string;
   /** Its instances are also probed on the nodes that have no floating address. */
   readonly hasStandbys: boolean;
+  /** Its server, if it is a replicated database. */
+  readonly database?: string;
   /** A procedure has asked for verdicts. */
   readonly isUnderTest?: boolean;
   /** The periodic probes would not cover all of its instances. */
@@ -125,9 +128,11 @@ export function probedServices(
       (isDemanded || servers.some((id) => restarting.includes(id)));
     const checks = portChecks(configuration, service);
     const primitives = allPrimitives(servers.flatMap((id) => byId.get(id) ?? []));
+    const database = service.isCloned ? primitives.find(isDatabase)?.id : undefined;
     return {
       name,
-      hasStandbys: isHotStandby || isRolled,
+      hasStandbys: isHotStandby || isRolled || database !== undefined,
+      ...(database !== undefined && { database }),
       isUnderTest,
       isOnDemand: !isPeriodic || (isRolled && !isHotStandby),
       isManaged: isServiceManaged(configuration, service),
@@ -138,6 +143,9 @@ export function probedServices(
     };
   });
 }
+
+const isDatabase = ({ agent }: Primitive): boolean =>
+  databaseAgents.has(`${agent?.class}:${agent?.provider}:${agent?.type}`);
 
 const isClone = ({ kind }: Resource): boolean => kind === 'clone';
 

@@ -44,6 +44,8 @@ export interface ProbeSituation {
   readonly callId: number | undefined;
   /** The floating addresses that the cluster has started here. */
   readonly addresses: readonly string[];
+  /** A database's standby is out of sync. Its agent may stop the server to copy the data, so it keeps its verdict and is not probed. */
+  readonly isRecovering?: boolean;
   readonly isObserver: boolean;
   /** The reports of the other members. */
   readonly others: Reports;
@@ -98,7 +100,7 @@ export class ServiceProbe {
     return { ...defined({ request: this.#request }), ...this.#observer.report, ...arrival };
   }
 
-  /** Undefined unless this node has the floating address, has failed with it, or is a hot standby. */
+  /** Undefined unless this node has the floating address, has failed with it, or is a standby. */
   get verdict(): ReachabilityVerdict | undefined {
     return this.#placement === '' ? (this.#verdict ?? this.#failedBefore) : this.#verdict;
   }
@@ -190,12 +192,13 @@ export class ServiceProbe {
   }
 
   /** Nothing that was observed applies any longer once the instance restarts, or an address comes or goes. */
-  #follow({ service, callId, addresses }: ProbeSituation): void {
+  #follow({ service, callId, addresses, isRecovering }: ProbeSituation): void {
     const isJudged = callId !== undefined && (service.hasStandbys || addresses.length > 0);
-    const placement = isJudged ? [callId, ...addresses].join(' ') : '';
+    const isPaused = isRecovering === true && addresses.length === 0;
+    const placement = isJudged ? [callId, isPaused, ...addresses].join(' ') : '';
     if (placement === this.#placement) return;
     this.#placement = placement;
-    this.#own.reset(isJudged);
+    this.#own.reset(isJudged && !isPaused);
     this.#request = undefined;
     this.#lostAt = undefined;
     const verdict = isJudged && this.#verdict?.callId === callId ? this.#verdict : undefined;

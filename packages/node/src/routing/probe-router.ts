@@ -13,6 +13,9 @@ import {
   readFact,
   resourceIdOf,
   statedFor,
+  isStale,
+  parseReplication,
+  replicationAttribute,
 } from '@systole/cib';
 import { type Controller, isInMaintenance, nodeState, transientAttributes } from '@systole/crm';
 import type { ProbeInput, ServiceReloaded } from '../probes/contract.ts';
@@ -174,6 +177,8 @@ export class ProbeRouter {
         self,
         callId: runs ? Math.max(...callIds) : undefined,
         addresses: service.addresses.filter(({ id }) => running.has(id)).map(({ ip }) => ip),
+        isRecovering:
+          service.database !== undefined && isStale(parseReplication(own.get(replicationAttribute(service.database)))),
         isObserver: hasLink && members.slice(0, observersMax).includes(self),
         others: new Map(members.filter((name) => name !== self).map((name) => [name, reportOf(name)])),
       };

@@ -9,6 +9,7 @@ import {
 } from '@systole/cib';
 import type { Cause } from '../observe/cause.ts';
 import { type CloneInstance, type Instance, type Node, primitivesOf, rank } from '../observe/cluster-state.ts';
+import { verdictOn } from '../observe/verdicts.ts';
 import type { Context } from './context.ts';
 import { asRanking, considerDependents } from './dependents.ts';
 import { tenure } from './instances.ts';
@@ -29,6 +30,8 @@ interface Candidate {
 }
 
 const unreadyReplicaBar: Cause = { type: 'unreadyReplica' };
+
+type ScoredCandidate = Candidate & { readonly fitness: Score };
 
 export function promoteInstances(context: Context, clone: CloneInstance): void {
   const { board } = context;
@@ -61,9 +64,11 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
   const isPlanned = clone.children.some(isWorkingPrimary);
   const isLastChoice = (one: Candidate): boolean =>
     (isPlanned && isBrokenReplica(one)) || (isScored && awaitsScore(context, one));
+  const isOutranked = unreachableRanking(clone, scored);
   const order = descending(scored, (one) => [
     Number(!isLastChoice(one)),
     Number(isIncumbent(one) || !keptFailing(context, one)),
+    Number(!isOutranked(one)),
     scoreOf(one),
     Number(!isBrokenReplica(one)),
     rank(one.instance.role),
@@ -99,6 +104,19 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
     chosen.push(...order.filter(isFit).slice(0, 1));
   }
   for (const { instance } of chosen) for (const primitive of primitivesOf(instance)) board.promote(primitive);
+}
+
+/** A standby that clients cannot reach gives way to one that they can. That never prevents a promotion, and an operator's move outranks it. */
+function unreachableRanking(
+  clone: CloneInstance,
+  scored: readonly ScoredCandidate[],
+): (one: ScoredCandidate) => boolean {
+  const standbys = scored.filter((one) => !isIncumbent(one) && one.fitness >= 0);
+  const avoided = standbys.filter(({ node, fitness }) => {
+    const verdict = verdictOn(clone, node);
+    return fitness < INFINITY && verdict !== undefined && verdict.state !== 'reachable' && verdict.isAvoided === true;
+  });
+  return (one) => avoided.length < standbys.length && avoided.includes(one);
 }
 
 /** An instance that self-healing has brought back is promoted only if no other can be. */
@@ -149,11 +167,7 @@ function awaitsScore(context: Context, candidate: Candidate): boolean {
 const lastResortScore = 1;
 
 /** A candidate's fitness decides whether it can be promoted. The appeal of its node only ranks those that can. */
-function scoreCandidates(
-  context: Context,
-  clone: CloneInstance,
-  scored: readonly (Candidate & { fitness: Score })[],
-): ScoreSheet {
+function scoreCandidates(context: Context, clone: CloneInstance, scored: readonly ScoredCandidate[]): ScoreSheet {
   const { state, board, links } = context;
   const owner = clone.parent ?? clone;
   const best = new Map<Node, Score>();

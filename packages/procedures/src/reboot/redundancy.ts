@@ -1,6 +1,6 @@
 /** What a reboot must not take away from services that stay up: their instances, and replicas that can be promoted. */
-import { parseScore, resourceIdOf } from '@systole/cib';
-import { describeReplicas, isOutOfSync, type Replica, replicasIn } from '@systole/diagnostics/findings/replicas';
+import { canTakeOver, isStale, isSwitchoverTarget, parseScore, resourceIdOf } from '@systole/cib';
+import { describeReplicas, type Replica, replicasIn } from '@systole/diagnostics/findings/replicas';
 import { type ClusterState, servicesIn } from '@systole/pe';
 import { isKnownToRun } from '@systole/pe/services';
 
@@ -8,7 +8,7 @@ interface Instances {
   readonly name: string;
   readonly nodes: readonly string[];
   readonly isReplicated: boolean;
-  /** Those that are promoted or have a positive promotion score, and are not out of sync. */
+  /** Those that are promoted or have a positive promotion score, and can take over. */
   readonly promotable: number;
   readonly stale: readonly Replica[];
 }
@@ -18,10 +18,12 @@ function instancesIn(state: ClusterState): readonly Instances[] {
   return wanted.map(({ name, rows }) => {
     const running = rows.filter(isKnownToRun);
     const replicated = running.filter(({ role }) => role === 'Promoted' || role === 'Unpromoted');
-    const promotable = replicated.filter(({ id, role, replication, nodes: [node = ''] }) => {
+    const promotable = replicated.filter(({ id, role, replication, isPassive, nodes: [node = ''] }) => {
       const attributes = state.nodeByName.get(node)?.attributes;
       const score = attributes?.get(`master-${id}`) ?? attributes?.get(`master-${name}`);
-      return (role === 'Promoted' || (parseScore(score ?? '0') ?? 0) > 0) && !isOutOfSync({ replication });
+      // A passive site promotes nothing, but its standbys must catch up all the same.
+      const isFit = isPassive === true ? !isStale(replication) : canTakeOver(replication);
+      return (role === 'Promoted' || (parseScore(score ?? '0') ?? 0) > 0) && isFit;
     });
     const nodes = running.flatMap((row) => row.nodes);
     return {
@@ -29,7 +31,7 @@ function instancesIn(state: ClusterState): readonly Instances[] {
       nodes,
       isReplicated: replicated.length > 0,
       promotable: promotable.length,
-      stale: replicasIn(rows).filter(isOutOfSync),
+      stale: replicasIn(rows).filter(({ replication }) => !isSwitchoverTarget(replication)),
     };
   });
 }

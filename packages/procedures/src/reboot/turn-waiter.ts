@@ -1,7 +1,8 @@
 /** Decides, for a reboot command that does not have the turn yet, whether to take it, wait or give up. */
 import { type Cib, describeProcedure, type Procedure } from '@systole/cib';
+import { catchUpTimeoutMs } from '@systole/diagnostics/findings/switchover';
 import { formatDuration } from '@systole/kernel';
-import { type ClusterFacts, turnObstacle } from '../obstacles.ts';
+import { type ClusterFacts, firstOf, obstaclesTo, turnObstacle } from '../obstacles.ts';
 import { stateOf } from '../services.ts';
 import { phaseOf } from './phases.ts';
 import { isServing } from './redundancy.ts';
@@ -55,6 +56,9 @@ export class TurnWaiter {
     this.#readySince ??= present.now;
     if (present.now - this.#readySince < serverDelayMs && isServing(this.#request.node, stateOf(cib, present)))
       return { type: 'wait', reason: 'nodes without services go first' };
+    const backlog = this.#request.isForced ? undefined : firstOf(obstaclesTo(this.#request.node, facts), 'backlog');
+    if (backlog !== undefined && present.now - this.#readySince < catchUpTimeoutMs)
+      return { type: 'wait', reason: backlog };
     return { type: 'commit', cib: startReboot(this.#request, facts) };
   }
 

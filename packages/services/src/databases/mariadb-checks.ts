@@ -1,4 +1,5 @@
 /** Whether a MariaDB server is fit for replication. */
+import { weakTables } from '@systole/diagnostics/findings/mariadb';
 import type { DatabaseFacts } from '@systole/procedures/database-task';
 import {
   dataDirectoryOf,
@@ -80,8 +81,7 @@ function checkData(running: RunningMariadb, isOpened: boolean): DatabaseFacts['a
     problems: [
       ...about(
         otherEngines,
-        (list) =>
-          `only InnoDB tables survive a crash, but it has ${list}; convert each with ALTER TABLE NAME ENGINE=InnoDB`,
+        (list) => `only InnoDB tables survive a crash, but it has ${list}; ${weakTables.otherEngines.fix}`,
       ),
       ...about(
         upstreams,
@@ -111,7 +111,7 @@ function checkData(running: RunningMariadb, isOpened: boolean): DatabaseFacts['a
       ),
       ...about(
         keyless,
-        (list) => `standbys apply changes to ${list} slowly, which delays a failover; add a primary key`,
+        (list) => `standbys apply changes to ${list} slowly, which delays a failover; ${weakTables.keyless.fix}`,
       ),
     ],
   };

@@ -1,5 +1,5 @@
 /** What "Survives" rests on without having observed it. */
-import type { ReachabilityRow, StatusReport, WeakPoint } from '@systole/api';
+import type { ReachabilityRow, ResourceRow, StatusReport, WeakPoint } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
 import { commandFor, type ResourceNames } from '@systole/cib';
 import { dataAssumption } from './local-data.ts';
@@ -29,6 +29,14 @@ function standbyAssumption(row: ReachabilityRow, names: ResourceNames): readonly
   return [{ text: `clients can connect to ${service} on ${node} (not verified: ${doubt.text})`, fix: doubt.fix }];
 }
 
+/** After a failure, Redis and MariaDB promote the standby with the newest data, even if clients cannot reach it. */
+function electionAssumption({ replication, nodes, partOf, rsc }: ResourceRow): readonly WeakPoint[] {
+  if (replication?.isLastResort !== true || replication.isUnreachable !== true) return [];
+  const [service, node] = [partOf?.service ?? rsc, nodes.join()];
+  const text = `another standby of ${service} has data as new as ${node}'s, which clients cannot reach`;
+  return [{ text, fix: `check the firewall on ${node}` }];
+}
+
 export function assumptionOf(
   {
     services = [],
@@ -40,6 +48,7 @@ export function assumptionOf(
   const all = [
     ...others,
     ...reachability.flatMap((row) => standbyAssumption(row, namesIn({ resources }))),
+    ...resources.flatMap(electionAssumption),
     ...[dataAssumption(services) ?? []].flat(),
   ];
   if (all.length === 0) return undefined;

@@ -2,7 +2,15 @@
 import { postgresqlPairs } from '@systole/admission/lint/postgresql';
 import type { WeakPoint } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
-import { type Cib, commandFor, configuredNames, describeUnreachable, reachabilityIn, resourceIdOf } from '@systole/cib';
+import {
+  type Cib,
+  commandFor,
+  configuredNames,
+  databaseAgents,
+  describeUnreachable,
+  reachabilityIn,
+  resourceIdOf,
+} from '@systole/cib';
 import { standbysWithoutLibraries } from '@systole/diagnostics/findings/postgresql';
 import { unreachableFix } from '@systole/diagnostics/findings/unreachable-services';
 import { sh } from '@systole/kernel';
@@ -84,7 +92,7 @@ export function missingSoftware({ cib, report, readiness }: LossFacts): readonly
     ...occupied,
     ...failed,
     ...containers,
-    ...unreachableStandbys(cib),
+    ...unreachableStandbys(cib, report),
     ...standbysWithoutLibraries(cib),
   ]) {
     const key = `${one.node} ${one.resource}`;
@@ -103,11 +111,12 @@ function dataHostsIn({ configuration }: Cib): ReadonlyMap<string, readonly strin
   return new Map([...volumes, ...pairs.map(({ id, nodes }) => [id, nodes] as const)]);
 }
 
-/** As a last resort, such an instance would get the floating address, but that would serve nobody. */
-const unreachableStandbys = (cib: Cib): readonly Missing[] =>
+/** As a last resort, such an instance would get the floating address, but that would serve nobody. A database's standby has its own verdict. */
+const unreachableStandbys = (cib: Cib, { resources }: LossFacts['report']): readonly Missing[] =>
   reachabilityIn(cib).flatMap((verdict) => {
     if (verdict.state !== 'unreachable' || verdict.isAvoided !== true) return [];
     const { service, node, cause } = verdict;
+    if (resources.some(({ within, agent }) => within === service && databaseAgents.has(agent))) return [];
     const failedCheck = {
       text: `${describeUnreachable(service, node, verdict)}: ${cause}`,
       fix: unreachableFix(verdict, configuredNames(cib.configuration)),

@@ -13,6 +13,8 @@ import {
   constraintPurpose,
   volumeNodesOf,
   volumesOf,
+  canTakeOver,
+  isSwitchoverTarget,
 } from '@systole/cib';
 import { namesIn, type ResourceNames } from '@systole/api/resource-names';
 import {
@@ -21,7 +23,7 @@ import {
   type StrandedServices,
   withBans,
 } from '@systole/diagnostics/decision/prediction';
-import { describeReplicas, replicaAdvice, staleReplicas } from '@systole/diagnostics/findings/replicas';
+import { describeReplicas, type Replica, replicaAdvice, unfitReplicas } from '@systole/diagnostics/findings/replicas';
 import { sh } from '@systole/kernel';
 import { localDataObstacle } from './local-data.ts';
 import { listed, type LossFacts, namesListedMax } from './loss-facts.ts';
@@ -69,6 +71,12 @@ function addressColocations(missing: readonly Missing[]): readonly Colocation[] 
 const ownObstacleOf = (facts: LossFacts, resource: string): WeakPoint | undefined =>
   localDataObstacle(facts, resource) ?? stoppedNeedOf(facts, resource);
 
+/** The replicas on the other nodes, if none can take over. An asynchronous one comes last, because it works as intended. */
+const unfitSuccessors = ({ report }: LossFacts, resource: string, lost: string): readonly Replica[] =>
+  unfitReplicas(report.resources, resource, canTakeOver, [lost]).toSorted(
+    (a, b) => Number(isSwitchoverTarget(a.replication)) - Number(isSwitchoverTarget(b.replication)),
+  );
+
 /** One problem for each distinct fix. Resources that are stranded only because they depend on others count towards the first. */
 export function placementProblems(
   facts: LossFacts,
@@ -96,7 +104,7 @@ export function placementProblems(
     const own = [first, ...more].map(({ cause }) => cause.resource);
     const affected = index === 0 ? [...new Set([...own, ...resources.filter((id) => !later.has(id))])] : own;
     const reasons = reasonsFor(first.cause, first.absent).slice(0, namesListedMax);
-    const stale = staleReplicas(facts.report.resources, first.cause.resource, [lost]).slice(0, namesListedMax);
+    const stale = unfitSuccessors(facts, first.cause.resource, lost).slice(0, namesListedMax);
     let why = reasons.length === 0 ? '' : ` (${reasons.join('; ')})`;
     if (stale.length > 0) why = `, because ${describeReplicas(stale)}`;
     const obstacle = ownObstacleOf(facts, first.cause.resource);
@@ -155,7 +163,7 @@ function fixFor(facts: LossFacts, lost: string, cause: StrandedCause, absent: re
   const { resource, obstacles, isUnpromoted } = cause;
   const unmanaged = unmanagedFix(facts, lost, resource);
   if (unmanaged !== undefined) return unmanaged;
-  const [stale = cause.staleSuccessor] = staleReplicas(facts.report.resources, resource, [lost]);
+  const [stale = cause.staleSuccessor] = unfitSuccessors(facts, resource, lost);
   if (stale !== undefined) return replicaAdvice(stale);
   const [first] = absent;
   if (first?.failedCheck !== undefined) return first.failedCheck.fix;

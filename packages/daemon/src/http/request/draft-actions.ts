@@ -24,6 +24,8 @@ import type {
 } from '@systole/api';
 import { type AccessRequest, applyChange, type Cib, formatVersion } from '@systole/cib';
 import type { Answer } from '@systole/crm';
+import type { Replica } from '@systole/diagnostics/findings/replicas';
+import { describeWait } from '@systole/diagnostics/findings/switchover';
 import { affectsResilience, risksOf } from '@systole/diagnostics/outcome/risks';
 import { wantedByDraft } from '@systole/diagnostics/outcome/wanted-by-draft';
 import type { DraftPlan } from '@systole/diagnostics/questions/plan-draft';
@@ -32,6 +34,7 @@ import { cleanUpTargets } from '@systole/language/edits/clean-up';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import type { NodeRequest } from '@systole/node';
 import type { CommandAnswer } from '../../host/answers/service-commands.ts';
+import { afterWaiting, awaitStandby, waitingText } from './await-standby.ts';
 import type { Backend } from './backend.ts';
 import type { CallerAccess } from './caller-access.ts';
 import { followRequest, snapshotFor } from './follow-request.ts';
@@ -80,12 +83,20 @@ type Planned =
     }
   | Refusal;
 
+/** A confirmed switchover whose target has to catch up first. */
+interface Delayed {
+  readonly draft: Draft;
+  readonly shown: string;
+  readonly sameness: string;
+  readonly awaited: Replica;
+}
+
 export class DraftActions {
   readonly #backend: Backend;
   readonly #done = new Map<string, Promise<Answer>>();
   /** By the same keys as `#done`. The daemon follows an action even if its page is closed. */
   readonly #outcomes = new Map<string, Promise<ActionOutcome>>();
-  /** Of the `service` commands that are in progress, by the same keys. */
+  /** Of the `service` commands that are in progress and the switchovers that are waiting, by the same keys. */
   readonly #progress = new Map<string, ActionProgress>();
   /**
    * Identifies this run of the daemon. For a plan from another node or an earlier run, it is unknown whether it was
@@ -153,13 +164,53 @@ export class DraftActions {
     }
     const planned = await this.#plan(draft, access, permissions);
     if (!planned.ok) return planned;
-    const { plan } = planned;
-    const message = this.#whyOutdated(confirmed, planned.planned.sameness);
+    const {
+      plan,
+      planned: { sameness, awaited },
+    } = planned;
+    const message = this.#whyOutdated(confirmed, sameness);
     if (message !== undefined) return { ok: false, code: 'conflict', message, details: { plan } };
-    if (plan.refusal !== undefined) {
-      access.recordRefusal(`${historyText(plan.command)}: ${plan.refusal}`);
-      return { ok: false, code: 'refused', message: plan.refusal };
-    }
+    if (plan.refusal !== undefined) return refuse(access, plan.command, plan.refusal);
+    return awaited === undefined
+      ? await this.#apply(draft, shown, planned, access)
+      : this.#applyLater({ draft, shown, sameness, awaited }, access, permissions);
+  }
+
+  /** Answers immediately. The page follows the wait, and then the change, through the outcome. */
+  #applyLater(
+    { draft, shown, sameness, awaited }: Delayed,
+    access: CallerAccess,
+    permissions: DraftPermissions,
+  ): Answer {
+    const key = keyOf(shown, access);
+    const apply = async (): Promise<Answer> => {
+      await awaitStandby(this.#backend, awaited, (waitsFor) => this.#progress.set(key, { waitsFor }));
+      const planned = await this.#plan(draft, access, permissions, false);
+      if (!planned.ok) return planned;
+      const { command, refusal } = planned.plan;
+      if (refusal !== undefined) return refuse(access, command, refusal);
+      if (planned.planned.sameness === sameness) return await this.#apply(draft, shown, planned, access);
+      const message = `nothing was changed, because the plan is different after waiting for the replica on ${awaited.node}; review it again`;
+      return { ok: false, code: 'conflict', message };
+    };
+    // Applying the change replaces this entry with its own outcome.
+    const outcome = apply()
+      .finally(() => this.#progress.delete(key))
+      .then((answer) =>
+        answer.ok ? (this.#outcomes.get(key) ?? unknownOutcome('its outcome has expired')) : failedWith(answer.message),
+      )
+      .catch((error: unknown) => unknownOutcome(String(error)));
+    this.#outcomes.set(key, outcome);
+    return ok({ waitsFor: waitingText(describeWait(awaited)) } satisfies Done);
+  }
+
+  async #apply(
+    draft: Draft,
+    shown: string,
+    planned: Extract<Planned, { ok: true }>,
+    access: CallerAccess,
+  ): Promise<Answer> {
+    const { plan } = planned;
     const { user } = access.caller;
     const { change, forecast } = planned.planned;
     const before = await snapshotFor(access);
@@ -330,7 +381,12 @@ export class DraftActions {
     };
   }
 
-  async #plan(draft: Draft, access: CallerAccess, { may, isReadOnly }: DraftPermissions): Promise<Planned> {
+  async #plan(
+    draft: Draft,
+    access: CallerAccess,
+    { may, isReadOnly }: DraftPermissions,
+    mayWait = true,
+  ): Promise<Planned> {
     const { answers, status } = this.#backend;
     const { cib, present } = presentOf(this.#backend);
     const earlier = earlierFor(this.#backend, draft, access);
@@ -347,6 +403,8 @@ export class DraftActions {
           ...defined({ impairedStandbys: report.impairedStandbys }),
         },
         asksAgents: may === 'configure',
+        // The reason for the wait could name a resource that the caller may not read.
+        mayWait: mayWait && access.readsAll,
         ...(access.readsAll ? {} : { reader: access.caller }),
         ...defined({ earlier }),
       },
@@ -379,7 +437,9 @@ export class DraftActions {
       warnings = [],
       note,
       outage,
-    } = isRisky ? risksOf(await previewResilience(this.#backend, { change }), report) : {};
+    } = isRisky
+      ? risksOf(afterWaiting(await previewResilience(this.#backend, { change }), planned.awaited), report)
+      : {};
     const findings = [
       ...[warnings, note ?? []].flat().map((text) => warning(text, text === outage?.text ? outage.fix : '')),
       ...notUndone(this.#backend, draft, access).map((text) => warning(text)),
@@ -420,6 +480,11 @@ export class DraftActions {
     const { resource, node } = draft;
     return { type: 'cleanUp', resource, ...(node === undefined ? {} : { node }) };
   }
+}
+
+function refuse(access: CallerAccess, command: string, message: string): Refusal {
+  access.recordRefusal(`${historyText(command)}: ${message}`);
+  return { ok: false, code: 'refused', message };
 }
 
 const withFiles = (sameness: string, dryRun: ServiceCommandReport | undefined): string =>

@@ -55,7 +55,7 @@ export async function followRequest(
 }
 
 /** Follows the daemon's clock. The timer wakes a daemon that has nothing else to do. */
-async function pause({ now, afterTurn }: Backend, ms: number): Promise<void> {
+export async function pause({ now, afterTurn }: Backend, ms: number): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const end = now() + ms;
   const stop = afterTurn(() => {
