@@ -1,7 +1,7 @@
 /**
  * Measures data loss and downtime for a database client across repeated failovers: `npm run bench -- databases [--only
  * pgsql,pgsql-standbys,pgsql-pacemaker,patroni,repmgr,paf,mariadb,mariadb-pacemaker,galera,mariadb-disk,redis,sentinel,sentinel-tuned]
- * [--release COMMIT,…] [--faults power,killed,switchover,hang,isolation,slow] [--rounds 3] [--steps] [--commits]`, as root.
+ * [--release COMMIT,…] [--faults power,killed,switchover,hang,isolation,slow] [--rounds 3] [--steps]`, as root.
  *
  * Real servers run in namespaces, configured as in `examples/`. A client inserts rows and records which were
  * acknowledged. Each round cuts the primary's power, kills its server, performs a switchover and freezes it. After each
@@ -11,7 +11,6 @@
  * `isolation` and `slow` measure how much Redis and MariaDB can lose: the first cuts the primary off from the other nodes, and the second
  * stalls its replication before a power cut.
  * `--release` adds `pgsql` from earlier commits. They and its peers take turns with it, so all see the same host load.
- * `--commits` first measures the commits a second of `redis` and `mariadb`, before and after their setup.
  * `--steps` prints Systole's log for each fault.
  */
 import { chmod, mkdtemp, rm } from 'node:fs/promises';
@@ -36,7 +35,7 @@ import { sentinel } from './databases/sentinel.ts';
 import { Trials } from './databases/trials.ts';
 import { underSystole } from './databases/under-systole.ts';
 
-type Open = (work: string, countsCommits: boolean) => Promise<Contender>;
+type Open = (work: string) => Promise<Contender>;
 
 const peers = { ...(hasPatroni ? { patroni } : {}), ...(hasRepmgr ? { repmgr } : {}) };
 const contenders: Readonly<Record<string, Open>> = {
@@ -44,11 +43,11 @@ const contenders: Readonly<Record<string, Open>> = {
   'pgsql-standbys': () => published(undefined, postgresqlStandbys),
   'pgsql-pacemaker': pacemakerPostgresql,
   paf: (work) => paf(work).then(underSystole),
-  mariadb: (work, countsCommits) => replicated('mariadb', work, countsCommits),
+  mariadb: (work) => replicated('mariadb', work),
   'mariadb-pacemaker': pacemakerMariadb,
   'mariadb-disk': (work) => mariadb(work).then(underSystole),
   galera: (work) => galera(work).then(underSystole),
-  redis: (work, countsCommits) => replicated('redis', work, countsCommits),
+  redis: (work) => replicated('redis', work),
   sentinel: (work) => sentinel(work, 30_000),
   'sentinel-tuned': (work) => sentinel(work, 1000),
   ...peers,
@@ -66,7 +65,6 @@ interface Plan {
   readonly selected: readonly Fault[];
   readonly rounds: number;
   readonly showsSteps: boolean;
-  readonly countsCommits: boolean;
 }
 
 export async function run(args: readonly string[]): Promise<void> {
@@ -77,7 +75,6 @@ export async function run(args: readonly string[]): Promise<void> {
       release: { type: 'string' },
       faults: { type: 'string' },
       rounds: { type: 'string', default: '3' },
-      commits: { type: 'boolean', default: false },
       steps: { type: 'boolean', default: false },
     },
   });
@@ -85,7 +82,6 @@ export async function run(args: readonly string[]): Promise<void> {
     selected: chosen(faults, values.faults).map(([, fault]) => fault),
     rounds: positiveInteger('--rounds', values.rounds),
     showsSteps: values.steps,
-    countsCommits: values.commits,
   };
   const releases = (values.release?.split(',') ?? []).map((commit): [string, Open] => [
     `pgsql ${commit}`,
@@ -107,17 +103,14 @@ export async function run(args: readonly string[]): Promise<void> {
   }
 }
 
-async function compare(
-  group: readonly [string, Open][],
-  { selected, rounds, showsSteps, countsCommits }: Plan,
-): Promise<void> {
+async function compare(group: readonly [string, Open][], { selected, rounds, showsSteps }: Plan): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const all: Trials[] = [];
   for (const [name, open] of group) {
     const work = await mkdtemp(join(tmpdir(), 'systole-database-'));
     stack.defer(() => rm(work, { recursive: true, force: true }));
     await chmod(work, 0o755); // the database user must be able to traverse it
-    all.push(new Trials(name, stack.use(await open(work, countsCommits))));
+    all.push(new Trials(name, stack.use(await open(work))));
   }
   for (let round = 0; round < rounds; round++)
     for (const fault of selected)

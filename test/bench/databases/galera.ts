@@ -8,7 +8,7 @@ import { client, common } from './mariadb-on-disk.ts';
 const nodes = ['n1', 'n2', 'n3'];
 const folder = '/run/galera';
 
-const settings = (node: string): string => `[mysqld]
+export const galeraSettings = (node: string): string => `[mysqld]
 bind-address=0.0.0.0
 binlog_format=ROW
 default_storage_engine=InnoDB
@@ -46,7 +46,7 @@ export async function galera(work: string): Promise<Database> {
   await run(['mariadb-install-db', '--user=mysql', `--datadir=${data}`, '--skip-test-db'], { timeoutMs: 120_000 });
   await run(['cp', '-a', data, join(work, 'n2')]);
   await run(['cp', '-a', data, join(work, 'n3')]);
-  await Promise.all(nodes.map((node) => writeFile(join(work, node, 'galera.cnf'), settings(node))));
+  await Promise.all(nodes.map((node) => writeFile(join(work, node, 'galera.cnf'), galeraSettings(node))));
   return {
     ...common,
     nodes,

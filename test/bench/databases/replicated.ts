@@ -13,7 +13,6 @@ import {
 } from '../../lab/replicated-databases.ts';
 import { address, openCluster } from '../../netns/cluster.ts';
 import { buildPrograms } from '../../support/build.ts';
-import { printCommitRates } from './commits.ts';
 import { backMs, type Contender, writeEveryMs } from './contender.ts';
 
 export const nodes = ['n1', 'n2', 'n3'];
@@ -23,9 +22,11 @@ const configuration = `
 rsc_defaults resource-stickiness=100
 property fencing-action=off`;
 
-export async function replicated(name: DatabaseName, work: string, countsCommits: boolean): Promise<Contender> {
+/** `adapt` may change the nodes' settings before they boot. */
+export async function replicated(name: DatabaseName, work: string, adapt?: () => Promise<void>): Promise<Contender> {
   const programs = await buildPrograms();
   await copySettings(work, name, nodes);
+  await adapt?.();
   await using stack = new AsyncDisposableStack();
   const prepare = mountDatabase(work, name, `${work}/$(hostname)-data`);
   const cluster = stack.use(await openCluster(configuration, { nodes, prepare, programs }));
@@ -36,9 +37,7 @@ export async function replicated(name: DatabaseName, work: string, countsCommits
   const fencing = [...nodes.map((node) => boards.device(node)), 'property fencing-enabled=true'].join('\n');
   await lab.systole('n1', '--wait', 'configure', 'load', 'update', await lab.file('fencing.crm', fencing));
   await seedDatabase(lab, name);
-  if (countsCommits) await printCommitRates(lab, name, 'stand-alone');
   await setUpDatabase(lab, name, address);
-  if (countsCommits) await printCommitRates(lab, name, 'with two standbys');
   const isWhole = async (): Promise<boolean> => {
     const { resources = [] } = ((await lab.status('n1')) ?? {}) as Partial<StatusReport>;
     return resources.filter(({ replication }) => replication?.isPromotable === true).length === nodes.length - 1;
