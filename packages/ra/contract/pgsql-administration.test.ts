@@ -79,6 +79,26 @@ describe('two standbys', options, () => {
 });
 
 describe('settings', options, () => {
+  test("the defaults of other sessions do not affect the agent's", async () => {
+    await using pair = await LocalPair.open();
+    await pair.standAlone('n1', 'CREATE ROLE auditor', 'ALTER ROLE postgres IN DATABASE postgres SET role = auditor');
+    const lines = [
+      'default_transaction_isolation = serializable',
+      'default_transaction_read_only = on',
+      'standard_conforming_strings = off',
+      'idle_session_timeout = 1ms',
+      'statement_timeout = 1ms',
+    ];
+    for (const line of lines) await configure(pair, 'n1', line);
+    await pair.begin();
+    await pair.crash('n1');
+    await pair.perform('n2 promote', 'n1 start');
+    await pair.untilInSync('n1');
+    expect(pair.log('n1')).not.toContain('copying the data');
+    const monitors = [await pair.act('n1', 'monitor'), await pair.act('n2', 'monitor')];
+    expect(monitors.map(({ code }) => code)).toEqual([0, 8]);
+  });
+
   test('a restart keeps unlogged tables, and raises and lowers the limits on both nodes', async () => {
     await using pair = await LocalPair.open();
     await pair.standAlone(

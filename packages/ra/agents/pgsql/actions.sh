@@ -57,7 +57,7 @@ agent_stop() {
 	stop_instance follow barrier checkpoint report || fail "cannot kill the processes of the server" || return
 	# Output that cannot be parsed ends only the subshell. A failed stop would get the node fenced.
 	(! has_usable_data || { update_record && remember_tablespaces; })
-	clear_flag offline promoted copy-after accepting rejecting resume-wait limits unrecoverable
+	clear_flag offline promoted copy-after copies accepting rejecting resume-wait limits unrecoverable
 	withdraw_report
 	report_replication ''
 	withdraw_attribute candidate
@@ -77,6 +77,7 @@ report_asynchronous() {
 	lag='' step=1048576
 	while [ $step -le $((sent_end - replayed)) ]; do lag=$step step=$((step * 2)); done
 	[ "${lag:-0}" -lt $replay_lag_bytes ] || replay_state=${replay_state:-catching-up}
+	[ -n "${replay_state:-}" ] || clear_flag copies
 	! cause=$(database_loss || impairment) || replay_state=broken replay_cause=$cause
 	report_replication "${replay_state:-asynchronous}" "${lag:+${lag}B}" "${replay_cause:-}"
 }
@@ -88,7 +89,7 @@ tend_standby() {
 		unmark rewound
 		update_record
 	fi
-	[ "$own_status" != 'STREAMING|SYNC' ] || clear_flag hung copy-after
+	[ "$own_status" != 'STREAMING|SYNC' ] || clear_flag hung copy-after copies
 	if is_eligible; then
 		! cause=$(database_loss) || replay_state=broken replay_cause=$cause
 		offer_promotion

@@ -1,6 +1,9 @@
 # shellcheck shell=sh
 # Replaces data that cannot follow the primary, with pg_rewind or a new copy. A power cut at any point is recovered by the next job.
 
+# Further complete copies would fail for the same reason, unless this node has been a working standby in between.
+copies_max=3
+
 refuse_overwrite() {
 	! is_current "$own_status" || return 1
 	report_held "$self cannot follow the primary, and may have transactions that $peer lacks"
@@ -172,10 +175,26 @@ make_room() {
 	clear_flag no-room
 }
 
+# An operator's rejoin has its own allowance. A transfer that was refused or interrupted does not count.
+count_copy() {
+	[ ! -e "$data/$incoming/global/pg_control" ] || echo "$own_status" >>"$run_dir/copies"
+}
+
+# has_copies_left REASON
+has_copies_left() {
+	copies=$(grep -scxF "$own_status" "$run_dir/copies")
+	[ "${copies:-0}" -ge $copies_max ] || return 0
+	read -r _ last_failure 2>/dev/null <"$run_dir/copy-after" || last_failure=$1
+	remedy="\"systole postgresql rejoin\" on $self"
+	[ "$own_status" != REJOIN ] || remedy="\"systole node standby $self\" and \"systole node online $self\""
+	report_broken "copying has stopped after $copies_max attempts: $last_failure; fix that, then run $remedy"
+	return 1
+}
+
 # copy_primary REASON: if there is room, the old data stays, and its server keeps running, until the copy is complete.
 copy_primary() {
 	primary_locations=$(tablespaces)
-	may_replace "$primary_locations" || return
+	may_replace "$primary_locations" && has_copies_left "$1" || return
 	read_clock
 	began_ms=$now_ms
 	if read -r retry_ms last_failure 2>/dev/null <"$run_dir/copy-after" && [ "$now_ms" -lt "$retry_ms" ]; then
@@ -186,7 +205,9 @@ copy_primary() {
 	note "copying the data from $peer, because $1"
 	report_replication catching-up '' "copying the data from $peer, because $1"
 	$keeps_data || make_room || return
-	if ! make_copy "$primary_locations" >"$run_dir/rebuild" 2>&1; then
+	make_copy "$primary_locations" >"$run_dir/rebuild" 2>&1 && is_copied=true || is_copied=false
+	count_copy
+	if ! $is_copied; then
 		! grep -q 'No space left on device' "$run_dir/rebuild" || set_flag no-room
 		abandon_copy 3 "cannot copy the data from $peer: $(client_error "$run_dir/rebuild")"
 	# The copy may be larger than the old data.

@@ -16,11 +16,25 @@ $(getent passwd "$owner")
 END
 }
 
+# Sets `session_options`, which override what the configuration files, ALTER ROLE and ALTER DATABASE give to the agent's sessions.
+choose_session_options() {
+	set -- role=none search_path=pg_catalog standard_conforming_strings=on client_min_messages=warning synchronous_commit=local \
+		statement_timeout=0 lock_timeout=0 idle_session_timeout=0 idle_in_transaction_session_timeout=0 \
+		'default_transaction_isolation=read\\ committed' default_transaction_read_only=off
+	read -r major_version 2>/dev/null <"$data/PG_VERSION" && is_number "$major_version" || major_version=0
+	[ "$major_version" -lt 17 ] || set -- "$@" transaction_timeout=0
+	session_options=''
+	for option; do session_options="$session_options -c $option"; done
+	session_options="options='${session_options# }'"
+}
+
 # The address moves with the primary. The timeouts end a connection that it leaves behind, and a standby is never accepted as a source.
 describe_primary() {
 	choose_tls_options
-	primary="host=${OCF_RESKEY_master_ip:-} port=$port user=$replication_user target_session_attrs=primary connect_timeout=5 \
+	choose_session_options
+	primary_conninfo="host=${OCF_RESKEY_master_ip:-} port=$port user=$replication_user target_session_attrs=primary connect_timeout=5 \
 keepalives_idle=2 keepalives_interval=2 keepalives_count=4 tcp_user_timeout=10000 ${tls_options:+$tls_options }${OCF_RESKEY_primary_conninfo_opt:-}"
+	primary="$session_options $primary_conninfo"
 }
 
 # Unlike su and runuser, setpriv does not log a session for every monitor.
@@ -41,8 +55,7 @@ run_sql() {
 
 # sql SECONDS STATEMENT [CONNECTION_SETTINGS]
 sql() {
-	run_sql "$1" "host='${OCF_RESKEY_socketdir:-$socket_dir}' port=$port dbname=postgres application_name=systole \
-options='-c statement_timeout=0 -c synchronous_commit=local' ${3:-}" "$2"
+	run_sql "$1" "host='${OCF_RESKEY_socketdir:-$socket_dir}' port=$port dbname=postgres application_name=systole $session_options ${3:-}" "$2"
 }
 
 # A replication connection does not count towards max_connections.
@@ -107,7 +120,7 @@ edit_auto_conf() {
 write_settings() {
 	free_mib=$(($(free_kib "$data/pg_wal/") / 1024))
 	source='' slot=$slot_prefix retry=10s
-	! is_marked following || { read_source && name_slot "$source_node" "$self" && source="$primary application_name=$self" retry=1s; }
+	! is_marked following || { read_source && name_slot "$source_node" "$self" && source="$primary_conninfo application_name=$self" retry=1s; }
 	name_awaited
 	archive_source=${OCF_RESKEY_restore_command:+restore_command = $(quoted "$OCF_RESKEY_restore_command")}
 	may_read_archive || archive_source="restore_command = ''"
@@ -167,7 +180,8 @@ reload_settings() {
 		write_settings
 	else
 		set_flag bad-config
-		write_settings "$(sql 3 "SELECT name || ' = ' || ltrim(quote_literal(setting), 'E') FROM pg_settings
+		# The session's options would hide the configured values.
+		write_settings "$(sql 3 "BEGIN ISOLATION LEVEL READ COMMITTED; SET ROLE NONE; SELECT name || ' = ' || ltrim(quote_literal(setting), 'E') FROM pg_settings
 			WHERE source = 'configuration file'" "options=''")"
 	fi && kill -HUP "$postmaster"
 }

@@ -16,6 +16,7 @@
 #   unresponsive   The standby has stopped responding, so it is killed without a shutdown.
 #   unrecoverable  The WAL mixes two histories, or a database is lost, so the server cannot start.
 #   compared   The WAL has been compared with that of the other node.
+#   copies     One line for each complete copy since this node was last a working standby.
 #   no-room    A copy has filled the disk beside the old data.
 #   accepting  pg_hba.conf has admitted network clients since the start, here or on the primary.
 #   rejecting  It admits none here now.

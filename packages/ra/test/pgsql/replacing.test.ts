@@ -136,6 +136,23 @@ describe('overwriting', () => {
     expectUntouched(formerPrimary({ failing }, 'REJOIN'), /^broken: cannot copy the data from n2: I\/O error/u);
   });
 
+  /** Returns the number of transfers in six attempts, each after its pause has ended. */
+  const transfers = (machine: Machine): number =>
+    Array.from({ length: 6 }).filter(() => {
+      machine.write('run/pgsql-db/copy-after', '0 the last cause\n');
+      return machine.act('follow').calls.includes('pg_basebackup');
+    }).length;
+
+  test('complete copies that do not help stop after three, and the report names the cause', () => {
+    const machine = formerPrimary({ failing: 'pg_verifybackup*' }, 'REJOIN');
+    expect(transfers(machine)).toBe(3);
+    expectUntouched(machine, /^broken: copying has stopped after 3 attempts: the last cause; fix that, then run/u);
+  });
+
+  test('a transfer that the primary refuses is repeated', () => {
+    expect(transfers(formerPrimary({ failing: 'pg_basebackup*' }, 'REJOIN'))).toBe(6);
+  });
+
   test('data whose rewind was interrupted is not started', () => {
     const machine = new Machine('DISCONNECT', 'LATEST');
     machine.write('markers/rewinding', '');

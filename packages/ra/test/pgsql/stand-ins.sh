@@ -178,7 +178,7 @@ query_the_primary() {
 # psql CONNECTION STATEMENT
 psql() {
 	. ./state
-	case $1 in host=vip*) called psql primary "${2%%[!A-Z_]*}" && query_the_primary "$2"; return ;; esac
+	case $1 in *host=vip*) called psql primary "${2%%[!A-Z_]*}" && query_the_primary "$2"; return ;; esac
 	[ -d proc/100 ] || return 2
 	case $refusal,$1 in
 	,* | *Verbindungen*,*replication=database) ;;
