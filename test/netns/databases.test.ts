@@ -6,7 +6,29 @@ import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { notHere } from './cluster.ts';
 
-const cases = [{ name: 'redis-pair', settings: /^$/u, faults: ['CONFIG REWRITE, then a switchover'] }];
+const cases = [
+  { name: 'redis-pair', settings: /^$/u, faults: ['CONFIG REWRITE, then a switchover'] },
+  {
+    name: 'redis',
+    settings: /no snapshots|idle timeout/u,
+    faults: ['isolated primary', 'cold start with a dead standby'],
+  },
+  {
+    name: 'mariadb',
+    settings: /safe updates|anonymous|encryption|intermediate/u,
+    faults: [
+      'isolated primary',
+      'switchover',
+      'cold start with an emptied primary',
+      'dead primary while a standby catches up',
+    ],
+  },
+  {
+    name: 'postgresql',
+    settings: /session limits|serializable|string/u,
+    faults: ['isolated primary', 'waiting sessions terminated, then a power cut'],
+  },
+];
 
 for (const { name, settings, faults: names } of cases) {
   const deployment = deployments.find((one) => one.name === name);
