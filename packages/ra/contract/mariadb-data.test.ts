@@ -137,6 +137,7 @@ describe('MariaDB servers', { ...skipIf(hasMariadb.unmet), timeout: 300_000 }, (
     await servers.insert(a, 2);
     await servers.must(a, 'demote');
     const [state] = await servers.sql(a, 'SELECT @@gtid_binlog_state AS gtids');
+    const last = state?.['gtids']?.split('-').at(-1);
     await servers.must(a, 'stop');
     await servers.withServer(b, async (server) => {
       await server.instance.kill();
@@ -145,7 +146,7 @@ describe('MariaDB servers', { ...skipIf(hasMariadb.unmet), timeout: 300_000 }, (
       await server.script('mkdir kept-1; mv ../mysql ../ibdata1 kept-1');
     });
     await servers.must(b, 'start');
-    expect([await servers.rows(b), servers.attribute('db-position', b)]).toEqual([2, '1 3 snapshot']);
+    expect([await servers.rows(b), servers.attribute('db-position', b)]).toEqual([2, `1 ${last} snapshot`]);
     expect(existsSync(`${servers.work}/${b}/.systole/kept-1/shop/orders.ibd`)).toBe(true);
   });
 

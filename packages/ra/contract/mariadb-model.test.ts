@@ -23,8 +23,8 @@ interface Pair {
   readonly restart: (node: string) => Promise<void>;
 }
 
-/** Both servers have the marker of a first promotion, as after a copy. */
-async function modelled(): Promise<Pair> {
+/** Both servers have the marker of a first promotion, and the commits of its monitors, as after a copy. */
+async function modelled(offset: number): Promise<Pair> {
   let count = 0;
   const [first, second] = [blankServer(a), blankServer(b)];
   const peer = (node: string) => (node === a ? first : second);
@@ -38,6 +38,7 @@ async function modelled(): Promise<Pair> {
     perform(steps(model.driver(peer(node), host)), new AbortController().signal);
   model.start(first, host);
   await drive(a, (driver) => driver.promote());
+  for (let written = 1; written < offset; written += 1) model.write(first, (count += 1), host);
   second.log = first.log;
   for (const server of [first, second]) model.start(server, host);
   return {
@@ -110,8 +111,10 @@ async function history({ drive, write, catchUp, isAcknowledged, restart }: Pair)
     const record = parseRecord(`term=${terms} ids=${lineages.slice(0, terms).toReversed().join()}`);
     return { record, isMember: true, isSynchronized: false };
   };
-  const compare = async (when: string, node: string, other: string): Promise<void> =>
-    void lines.push({ when, ...(await drive(node, (driver) => driver.compare(other, provenance(lineages.length)))) });
+  const compare = async (when: string, node: string, other: string): Promise<void> => {
+    const { relation, offset } = await drive(node, (driver) => driver.compare(other, provenance(lineages.length)));
+    lines.push({ when, relation, offset });
+  };
   const gate = (node: string, required: number, ...admitted: readonly string[]) =>
     drive(node, (driver) => driver.setGate({ admitted, required }));
   const follow = async (standby: string, primary: string): Promise<void> => {
@@ -152,5 +155,7 @@ async function history({ drive, write, catchUp, isAcknowledged, restart }: Pair)
 }
 
 test('the model behaves like MariaDB', { ...skipIf(hasMariadb.unmet), timeout: 240_000 }, async () => {
-  expect(await history(await modelled())).toEqual(await history(await real()));
+  const servers = await real();
+  const { offset } = await servers.drive(a, (driver) => driver.observe());
+  expect(await history(await modelled(offset))).toEqual(await history(servers));
 });
