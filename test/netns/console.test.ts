@@ -419,14 +419,24 @@ test(
     await root.sees('service publish shop');
     expect(await filesVersion()).not.toBe(first);
 
-    await lab.systole('n1', 'service', 'add', 'report', '--command', 'echo broken; exit 3', '--schedule', 'yearly');
+    await lab.systole(
+      'n1',
+      'service',
+      'add',
+      'report',
+      '--command',
+      'echo broken; exit 3',
+      '--schedule',
+      'yearly',
+      '--no-data',
+    );
     await root.goTo('report');
     await root.preview('Run now: report');
     await root.press('Apply');
     await root.sees('Not successful');
     await root.close();
     const runs = page.getByRole('region', { name: 'Runs' });
-    await runs.getByText('broken', { exact: true }).scrollIntoViewIfNeeded();
+    await runs.getByText(/exit code 3/).scrollIntoViewIfNeeded();
     expect.soft(await root.barriers('job')).toEqual([]);
 
     await root.goTo('shop');

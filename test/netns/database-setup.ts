@@ -59,7 +59,7 @@ async function restoreRedis(cluster: SystemdCluster): Promise<void> {
   await cluster.onAll('echo REDISCLI_AUTH=secret >/etc/redis-backup.env');
   await cluster.sh(
     'n2',
-    `systole service add redis-backup --schedule 03:00 --with redis --env-file /etc/redis-backup.env \\
+    `systole service add redis-backup --schedule 03:00 --with redis --no-data --env-file /etc/redis-backup.env \\
       --command 'umask 077 && cd ${shared} && redis-cli --rdb new.rdb && mv new.rdb redis-$(date -I).rdb'
     systole service run redis-backup
     ${redis} -h ${address} SET mistake 1`,

@@ -28,6 +28,7 @@ services:
     commands: /usr/local/bin/dump
     schedule: '03:00 Europe/Berlin'
     with: db
+    no-data: true
     repeat-interrupted: true
     user: postgres
     directory: /srv/dumps
@@ -45,6 +46,19 @@ printf '%s\n' '#!/bin/sh' 'echo "$CRM_alert_desc $CRM_alert_attribute_value" >>/
 chmod +x /usr/local/bin/notify; touch /srv/works
 systemctl daemon-reload`;
 
+/** `pay` is not a one-shot service, and runs until `/srv/paid` exists. */
+const installRules = String.raw`
+cd /etc/systemd/system
+for name in pay old holiday; do
+  printf '%s\n' [Unit] 'ConditionPathExists=!/srv/holiday' [Service] "ExecStart=/bin/sh -c 'until test -e /srv/paid; do sleep 1; done'" >$name.service
+done
+printf '%s\n' [Timer] OnCalendar=daily Persistent=true >old.timer
+printf '%s\n' [Timer] 'OnCalendar=*:*:0/10' AccuracySec=1s >holiday.timer
+echo made-up-login >/srv/login
+mkdir /srv/share /srv/saved; mount -t tmpfs share /srv/share
+echo 'saved /srv/saved tmpfs defaults 0 0' >>/etc/fstab
+systemctl daemon-reload`;
+
 describe('jobs', { ...skipIf(notHere, unmet), timeout: 900_000 }, () => {
   test('a dump follows the primary, and a run that a power cut interrupts is repeated once', async () => {
     await using cluster = await SystemdCluster.open(await buildDebianPackage(), ['n1', 'n2']);
@@ -58,7 +72,7 @@ describe('jobs', { ...skipIf(notHere, unmet), timeout: 900_000 }, () => {
     ).toContain('with: db');
 
     const answer = await cluster.sh('n2', 'systole service run dump');
-    expect(answer).toMatch(/dump succeeded on n\d\s+postgres has uploaded with \*+/);
+    expect(answer).toMatch(/dump succeeded on n\d\s[^]*postgres has uploaded with \*+/);
     const primary = /succeeded on (n\d)/.exec(answer)?.[1] ?? '';
     const standby = primary === 'n1' ? 'n2' : 'n1';
     expect(await output(standby, 'systole service show dump')).toMatch(/next run: +\S+ 0[123]:00:00/);
@@ -90,10 +104,14 @@ describe('jobs', { ...skipIf(notHere, unmet), timeout: 900_000 }, () => {
     await cluster.configure('property fencing-enabled=false\nalert ops /usr/local/bin/notify');
     expect(await output('systole service add bad --command true --schedule "0 3 * * *"')).toContain('use "03:00"');
     await must('systole service add report --unit report.timer --no-data');
-    await must('systole service add tidy --unit tidy --schedule yearly --with report');
-    await must('systole service add long --command "echo $$ waiting; sleep 601" --schedule yearly --run-timeout 3s');
+    await must('systole service add tidy --unit tidy --schedule yearly --with report --no-data');
+    await must(
+      'systole service add long --command "echo $$ waiting; sleep 601" --schedule yearly --run-timeout 3s --no-data',
+    );
     expect(await must('systole service run tidy')).toContain('checking tidy');
-    expect(await output('systole service run long')).toMatch(/long timed out on n\d: stopped after 3 s\s+\d+ waiting/);
+    expect(await output('systole service run long')).toMatch(
+      /long timed out on n\d: stopped after 3 s\s[^]*\d+ waiting/,
+    );
     await must('systole service cleanup long');
     await expect.poll(() => output('systole service show report'), poll).toMatch(/succeeded on n\d/);
     expect(await status()).not.toContain('the last run');
@@ -127,5 +145,59 @@ describe('jobs', { ...skipIf(notHere, unmet), timeout: 900_000 }, () => {
     await expect.poll(sleepers, poll).toMatch(/^\d+$/);
     await must('systole service remove long');
     expect(await sleepers()).toBe('');
+  });
+
+  test('a job declares its data, has the start guard, is awaited by planned work, and succeeds only if it has run', async () => {
+    await using cluster = await SystemdCluster.open(await buildDebianPackage(), ['n1', 'n2']);
+    const output = async (script: string, node = 'n1'): Promise<string> => (await cluster.trySh(node, script)).stdout;
+    const must = (script: string): Promise<string> => cluster.sh('n1', script);
+    await cluster.onAll(installRules);
+    await cluster.form();
+    await cluster.configure('property fencing-enabled=false');
+    expect(await output('systole service add pay --unit pay --schedule yearly')).toContain(
+      'specify where it keeps its data',
+    );
+    expect(await output('systole service add old --unit old.timer --no-data')).toContain(
+      '--unit old.service --schedule',
+    );
+    await must(`systole service add site --command 'sleep 86400' --ip ${serviceAddress}/24 --stateless`);
+    await must('systole service add pay --unit pay --schedule yearly --with site --no-data');
+
+    // Only the cluster starts the unit, on any node, and also during a node's maintenance.
+    const canStart = async (node: string): Promise<boolean> =>
+      (await output('systemctl start pay; systemctl is-active pay; systemctl stop pay', node)).startsWith('active');
+    for (const node of cluster.nodes) await expect.poll(() => canStart(node), poll).toBe(false);
+    const holder = /on (n\d)/.exec(await must('systole --dry-run service run pay'))?.[1] ?? '';
+    const other = holder === 'n1' ? 'n2' : 'n1';
+    await must(`systole --wait node maintenance ${other}`);
+    const run = output('systole service run pay');
+    await expect.poll(() => output('systemctl is-active pay', holder), poll).toMatch(/^active/);
+    expect(await canStart(other)).toBe(false);
+    await must(`systole --wait node ready ${other}`);
+
+    for (const command of [`service move site ${other}`, 'resource restart pay', `node standby ${holder}`])
+      expect(await output(`systole --wait=5s ${command}`)).toContain('would interrupt the run of the job pay');
+    const deploy = must('systole service deploy site --min-uptime 1s');
+    await expect.poll(() => output('systole status'), poll).toMatch(/waiting\s+for\s+the\s+run\s+of\s+the\s+job\s+pay/);
+    await cluster.onAll('touch /srv/paid');
+    expect(await run).toContain(`pay succeeded on ${holder}`);
+    await deploy;
+
+    await cluster.onAll('touch /srv/holiday');
+    expect(await output('systole service run pay')).toMatch(/pay failed on n\d: systemd skipped pay.service/);
+    await must('systole service add holiday --unit holiday.timer --no-data');
+    await expect.poll(() => output('systole service show holiday'), poll).toContain('systemd skipped holiday.service');
+
+    await must(
+      'systole service add copy --command "cat /srv/login; false" --schedule yearly --shared-data --data-mount /srv/share',
+    );
+    await must('systole service add save --command true --directory /srv/saved --schedule yearly --no-data');
+    expect(await output('systole service run copy')).toContain('made-up-login');
+    expect(await must('systole status --json; systole history events; systole cib export')).not.toContain(
+      'made-up-login',
+    );
+    await cluster.onAll('umount /srv/share');
+    expect(await output('systole service run copy')).toContain('/srv/share is not mounted');
+    expect(await output('systole service run save')).toContain('/srv/saved is not mounted');
   });
 });

@@ -141,7 +141,7 @@ describe('service discovery', skipIf(notHere, needs('dpkg-deb', 'setpriv', 'user
     // The cause of a crash is at the end of a long stack trace.
     expect(
       await run('n1', 'systole service add crash --command "seq -f line%g 30; sleep 1; exit 3" --no-data 2>&1'),
-    ).toContain('exited with code 3: line30');
+    ).toMatch(/exited with code 3[^]*line30/);
 
     const check = '--standby-check "grep -q valid /etc/notes/main.conf"';
     await must('n1', `systole service add web --unit recorder --ip ${address} --stateless ${check}`);

@@ -57,8 +57,8 @@ cat >/root/stack.yaml <<END
 services:
   web: { units: nginx, ip: ${address}, check: 'https://localhost/', stateless: true, files: [/etc/nginx, /etc/letsencrypt] }
   worker: { commands: ./worker, directory: /srv/shop, env-file: /etc/shop.env, no-data: true, files: [/srv/shop, /etc/shop.env] }
-  dump: { commands: /opt/jobs/dump, env-file: /etc/shop.env, schedule: yearly, with: web, files: [/opt/jobs/dump, /etc/shop.env] }
-  renew: { commands: /opt/jobs/renew, schedule: yearly, with: web, files: /opt/jobs/renew }
+  dump: { commands: /opt/jobs/dump, env-file: /etc/shop.env, schedule: yearly, with: web, no-data: true, files: [/opt/jobs/dump, /etc/shop.env] }
+  renew: { commands: /opt/jobs/renew, schedule: yearly, with: web, no-data: true, files: /opt/jobs/renew }
 END`;
 
 const serial = 'openssl s_client -connect localhost:443 </dev/null 2>/dev/null | openssl x509 -noout -serial';

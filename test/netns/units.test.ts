@@ -132,8 +132,15 @@ describe('managed units', { ...skipIf(notHere, needs('/lib/systemd/systemd').unm
     expect(await reloads()).toEqual(before);
   });
 
+  test("a node's maintenance does not lift it while another node runs the service", async () => {
+    await sh('n1', 'systole --wait node maintenance n1');
+    await expect.poll(() => isControlled('n1'), polling).toBe(false);
+    expect(await canStart()).toBe(false);
+    await sh('n1', 'systole --wait node ready n1');
+    await expect.poll(() => isControlled('n1'), polling).toBe(true);
+  });
+
   test.each([
-    ['node maintenance n1', 'node ready n1'],
     ['configure property maintenance-mode=true', 'configure property maintenance-mode=false'],
     ['resource unmanage shop', 'resource manage shop'],
   ])('"%s" lifts it', async (begin, end) => {

@@ -25,7 +25,6 @@ test("text is searched for secrets only if it is another program's output", () =
     'daemon/src/host/versions/version-host.ts',
     'lrm/src/failure-output.ts',
     'lrm/src/runner.ts',
-    'services/src/jobs/output.ts',
     'stonith/src/devices/jobs.ts',
   ]);
 });

@@ -34,6 +34,7 @@ const evidence: Readonly<Record<OptionKey, Evidence>> = {
   'local-data': ['netns/local-data.test.ts', '--local-data', 'cat /var/lib/notes/starts'],
   'shared-data': [discovery, '--shared-data', 'systemctl is-active books'],
   'no-data': [discovery, 'set idle --no-data', 'not.toContain(assumption)'],
+  'data-mount': [jobs, '--data-mount /srv/share', '/srv/share is not mounted'],
   needs: [discovery, '--needs api', 'because it needs api'],
   with: [jobs, 'with: db', 'SELECT node FROM dumps'],
   schedule: [jobs, '--schedule "*:*:0/5"', 'has not finished'],

@@ -1,5 +1,5 @@
 /** Scheduled jobs in the status. Times are seconds since the Unix epoch. */
-import type { JobRecord } from '@systole/cib';
+import type { JobRecord, JobRun } from '@systole/cib';
 
 export const jobProblemKinds = ['failed', 'interrupted', 'missed', 'overlong', 'unscheduled'] as const;
 
@@ -10,7 +10,9 @@ export interface JobProblem {
   readonly isRepeated?: true;
 }
 
-export interface JobRow extends Omit<JobRecord, 'plannedAt'> {
+export interface JobRow extends Omit<JobRecord, 'plannedAt' | 'runs'> {
+  /** The latest runs, newest first. Their output is in the logs of the service. */
+  readonly runs: readonly Omit<JobRun, 'boot' | 'output'>[];
   /** That of its service, unless the service has other programs. */
   readonly name: string;
   readonly service: string;

@@ -18,6 +18,8 @@ export interface ProcedureRequest {
   readonly user?: string;
   /** Relaxes admission control for every step, like `override=force`. */
   readonly isForced?: boolean;
+  /** The resource of the job whose run sends the request. The procedure does not wait for that run. */
+  readonly caller?: string;
 }
 
 /**
@@ -50,6 +52,7 @@ export const procedureSchemas = {
     input: Type.Object({}),
     user: Type.Optional(word),
     isForced: Type.Optional(Type.Boolean()),
+    caller: Type.Optional(word),
   }),
   procedureControl: strictObject({
     runId: word,

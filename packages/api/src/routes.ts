@@ -108,6 +108,10 @@ export const routes = {
     path: '/v1/status',
     summary: 'Get the status of the cluster: findings, quorum, nodes and resources',
     permission: 'filtered',
+    parameters: parameters<{ output?: boolean }>({
+      output:
+        'With `false`, the findings do not quote the output of failed operations. Without `write cib`, they never do.',
+    }),
     response: json<StatusReport>(),
   },
   getResilience: {

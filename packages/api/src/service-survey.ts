@@ -137,6 +137,12 @@ export interface Installation {
   readonly hasStoredData?: boolean;
   /** The mounts that contain its state, other than those of the operating system. `isShared` is set for a network or cluster file system. */
   readonly dataMounts?: readonly { readonly point: string; readonly isShared: boolean }[];
+  /** Its timers that have `Persistent=true`, with the service that each starts, and its calendar events. */
+  readonly persistentTimers?: readonly {
+    readonly timer: string;
+    readonly service: string;
+    readonly schedules: readonly string[];
+  }[];
   readonly networks: readonly { readonly nic: string; readonly address: string; readonly prefix: number }[];
   /** The hardware address of another host that responds for `address`. */
   readonly addressOwner?: string;

@@ -30,6 +30,8 @@ export interface Progress<Memory = object> {
   readonly hasEnded?: true;
   /** It has ended unsuccessfully, and is of a kind that cannot be rolled back. */
   readonly hasStopped?: true;
+  /** The run of a job that the current action would interrupt. The action is decided again when that has ended. */
+  readonly awaited?: { readonly resource: string; readonly run: string };
   /** What the actions have recorded for later ones. */
   readonly memory?: Memory;
   /** Problems that have not stopped the procedure. */
@@ -40,6 +42,8 @@ export interface Progress<Memory = object> {
 export interface DrivenClaim extends Pick<TurnClaim, 'kind' | 'node' | 'command'> {
   /** Every node derives the same steps from it. */
   readonly input: unknown;
+  /** The resource of the job whose run has started the command. */
+  readonly caller?: string;
 }
 
 export interface Author extends Pick<TurnClaim, 'runId' | 'user' | 'holder'> {
@@ -60,7 +64,7 @@ export const startTimeoutS = 60;
 
 /** `now` is Unix time in milliseconds. */
 export function newProcedure(
-  { input, ...claim }: DrivenClaim,
+  { input, caller, ...claim }: DrivenClaim,
   { runId, user, holder, service, scope, restrictedTo, ...author }: Author & Subject,
   now: number,
 ): Procedure {
@@ -71,6 +75,7 @@ export function newProcedure(
     override: author.isForced === true ? 'force' : undefined,
     restrictedTo: restrictedTo && JSON.stringify(restrictedTo),
     service,
+    caller,
     ...(scope && scopeData(scope)),
   };
   return withProgress(withData(stored, data), { position: 0 });

@@ -1,10 +1,11 @@
 /** Why a node should not be taken out of service now. Each command decides by the code whether to wait, refuse or warn. */
 import type { LossProblem, StandbyProblem } from '@systole/api';
-import { clusterOption, configuredNames, describeProcedure, type Procedure } from '@systole/cib';
+import { clusterOption, configuredNames, describeCurrentRun, describeProcedure, type Procedure } from '@systole/cib';
 import { withPartNames } from '@systole/diagnostics/findings/part-names';
 import { replicaTitle, resynchronizingOn, soleCopiesOn } from '@systole/diagnostics/findings/replicas';
 import { describeWait, laggingSuccessor } from '@systole/diagnostics/findings/switchover';
 import { type ClusterState, observedRows } from '@systole/pe';
+import { runsOn } from './job-runs.ts';
 import { describeOutage, lostServices, type Snapshot, stateOf } from './services.ts';
 
 export type ObstacleCode =
@@ -29,6 +30,8 @@ export type ObstacleCode =
   | 'backlog'
   /** The node's copy of a volume is being resynchronized. */
   | 'resync'
+  /** A job is running on the node. */
+  | 'job'
   | 'placement'
   | 'fencing'
   | 'standbyCheck';
@@ -76,6 +79,7 @@ export function obstaclesTo(node: string, facts: ClusterFacts): readonly Obstacl
     ...soleCopiesOn(rows, [node]).map(({ text }): Obstacle => ({ code: 'soleCopy', text })),
     ...(lagging === undefined ? [] : when(true, 'backlog', describeWait(lagging))),
     ...resynchronizingOn(rows, [node]).map((copy): Obstacle => ({ code: 'resync', text: replicaTitle(copy) })),
+    ...runsOn(cib, node).map((run): Obstacle => ({ code: 'job', text: `${describeCurrentRun(run)} is in progress` })),
     // A service that is bound to its local data is a problem of placement. The kind `data` is for what a service writes besides.
     ...(loss ?? []).flatMap(({ kind, text, fix, isFailureOnly }) =>
       kind === 'data' ? [] : when(isFailureOnly !== true, kind, `without ${node}, ${text}; ${fix}`),

@@ -6,6 +6,7 @@ import { awaitedReplica, catchUpTimeoutMs } from '@systole/diagnostics/findings/
 import { SystoleError } from '@systole/kernel';
 import type { ClusterState } from '@systole/pe';
 import { call, type ClusterSettings, type Observation, type Steps } from './host.ts';
+import { awaitRuns, runsOn } from './job-runs.ts';
 import { type ClusterFacts, firstOf, type Obstacle, obstaclesTo, turnObstacle } from './obstacles.ts';
 import { type Claim, isOnline, refused, type Run } from './run.ts';
 import { describeOutage, downIn, lostServices, stateOf } from './services.ts';
@@ -208,6 +209,7 @@ export function* moveServices(
   data: Readonly<Record<string, string | undefined>>,
   timeoutMs = run.timeoutMs,
 ): Steps {
+  yield* awaitRuns(run, (cib) => runsOn(cib, node));
   const before = yield* run.observe();
   yield* run.step(movingStep(node), { beginsStandby: true, data, timeoutMs });
   const seen = yield* run.until(`the resources to move off ${node}`, (one) => factsOf(one).isIdle, timeoutMs);

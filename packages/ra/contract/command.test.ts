@@ -120,11 +120,9 @@ test.for([
   },
 );
 
-test('waiting for the check ends when the command exits, with the output of that attempt only', async () => {
+test('waiting for the check ends when the command exits, and the reason has none of its output', async () => {
   await act('start', { command: 'sleep 0.3; echo no database; exit 3' });
-  expect((await check('false', true)).exitReason).toMatch(
-    /during startup: the command exited with code 3: no database$/,
-  );
+  expect((await check('false', true)).exitReason).toMatch(/during startup: the command exited with code 3$/);
   await act('start', { command: 'exit 4' });
   expect((await check('false', true)).exitReason).toMatch(/code 4$/);
 });

@@ -63,14 +63,30 @@ describe('the job agent', { ...skipIf(needs('systemd-analyze', 'flock').unmet), 
     expect(exists('ran')).toBe(false);
   });
 
-  test('keeps the end of a large output and the exit code, and stops what the run has left behind', async () => {
+  test('reports the exit code but no output, and stops what the run has left behind', async () => {
     writeFileSync(join(work, 'env'), 'REGION=north\n');
     const command = 'sleep 500 & echo $! >left; seq 200000; echo "$REGION $TITLE $(umask)" >&2; exit 3';
     await act('start', { command, environment: "TITLE='a b'", environment_file: join(work, 'env') });
     await call('launch', 'a');
-    await ending('a').toMatch(/^failed \d+ exit code 3\n[^]{2980}.*\n?.*north a b 0022\n$/s);
+    await ending('a').toMatch(/^failed \d+ exit code 3\n$/);
     expect(isAlive('left')).toBe(false);
-    expect(readFileSync(join(work, 'log'), 'utf8').split('\n')).toHaveLength(200_002);
+    expect(readFileSync(join(work, 'log'), 'utf8')).toMatch(/\n200000\nnorth a b 0022\n$/);
+  });
+
+  test('a run whose background processes are terminated has failed, but they may finish first', async () => {
+    await act('start', { command: 'sleep 500 & echo $! >left' });
+    await call('launch', 'a');
+    await ending('a').toMatch(/^failed \d+ it left processes running/);
+    expect(isAlive('left')).toBe(false);
+    await act('reload-agent', {
+      command: '{ until test -e go; do sleep 0.1; done; touch done; } & true',
+      kill_after: '100',
+    });
+    await call('launch', 'b');
+    expect(await call('inspect', 'b')).toBe('running\n');
+    writeFileSync(join(work, 'go'), '');
+    await ending('b').toMatch(/^succeeded \d+\n$/);
+    expect(exists('done')).toBe(true);
   });
 
   test('a reload keeps the run, and a stop interrupts it, even if it then exits with 0', async () => {
@@ -81,7 +97,7 @@ describe('the job agent', { ...skipIf(needs('systemd-analyze', 'flock').unmet), 
     expect(await call('inspect', 'a')).toBe('running\n');
     expect(await act('stop')).toMatchObject({ exitCode: 0 });
     expect(isAlive('pid')).toBe(false);
-    expect(await call('inspect', 'a')).toMatch(/^interrupted \d+ the job was stopped or moved\n.*stopping\n$/s);
+    expect(await call('inspect', 'a')).toMatch(/^interrupted \d+ the job was stopped or moved\n$/);
   });
 
   test('stops a run at its time limit, and reports one that cannot begin', async () => {
@@ -112,7 +128,7 @@ describe('the job agent', { ...skipIf(needs('systemd-analyze', 'flock').unmet), 
     await act('reload-agent', { command: 'echo second' });
     await call('launch', 'b');
     expect(isAlive('pid')).toBe(false);
-    await ending('b').toMatch(/^succeeded \d+\nsecond\n$/);
+    await ending('b').toMatch(/^succeeded \d+\n$/);
   });
 
   test('rejects a schedule that systemd does not know', async () => {

@@ -204,9 +204,20 @@ export function mountCheckOf(
   const points = meta['data_mounts'] ?? '';
   if (operation !== 'start' || points === '') return [];
   const unit = kind === 'systemd' ? unitName(agent.type) : '';
-  const storage = meta['data_storage'] ?? '';
-  return [driverPath(places, 'require-mounts'), resource, unit, storage, ...points.split(/:(?=\/)/u), '--'];
+  return mountCheck(places, { resource, unit, storage: meta['data_storage'] ?? '', points: points.split(/:(?=\/)/u) });
 }
+
+/** The wrapper command that fails unless these mount points are mounted. `unit` may be empty, and `storage` is a value of `data-storage`. */
+export const mountCheck = (
+  places: AgentPlaces,
+  {
+    resource,
+    unit,
+    storage,
+    points,
+  }: Readonly<Record<'resource' | 'unit' | 'storage', string> & { points: readonly string[] }>,
+): readonly string[] =>
+  points.length === 0 ? [] : [driverPath(places, 'require-mounts'), resource, unit, storage, ...points, '--'];
 
 /** The wrapper command for an operation with the parameter `trace_ra`. */
 export function tracerOf(

@@ -24,6 +24,8 @@ export interface EventSource {
   /** The events from that number on, oldest first. */
   readonly from: (since: number) => readonly EventRow[];
   readonly listen: (listener: (row: EventRow) => void) => () => void;
+  /** What a failed operation has printed. */
+  readonly outputOf: (row: EventRow) => unknown;
 }
 
 interface RecordedFailure {
@@ -46,7 +48,10 @@ export class ChangeTimes {
   #quorumLostAt: number | undefined;
   #forcedStops: readonly ForcedStop[] = [];
 
+  readonly #events: EventSource;
+
   constructor(events: EventSource) {
+    this.#events = events;
     for (const row of events.from(0)) this.#handle(row);
     events.listen((row) => this.#handle(row));
   }
@@ -158,11 +163,12 @@ export class ChangeTimes {
     this.#forgetRecovery(oldest);
   }
 
-  #recordOutput({ at, fields }: EventRow): void {
+  #recordOutput(row: EventRow): void {
+    const { at, fields } = row;
     const key = outputKey(fields);
     this.#outputs.delete(key);
-    const [output, reason, exitReason] = ['output', 'reason', 'exitReason'].map(
-      (name) => word(fields[name]) || undefined,
+    const [output, reason, exitReason] = [this.#events.outputOf(row), fields['reason'], fields['exitReason']].map(
+      (value) => word(value) || undefined,
     );
     const result = {
       exitCode: Number(fields['exitCode']),

@@ -1,7 +1,16 @@
 /** What a member knows about a job, for the decisions in `services/src/jobs`. */
-import { type Cib, clusterOption, type NodeState, policyInput, resourceIdOf, type ResourceHistory } from '@systole/cib';
+import {
+  type Cib,
+  clusterOption,
+  jobsOf,
+  type NodeState,
+  policyInput,
+  resourceIdOf,
+  type ResourceHistory,
+} from '@systole/cib';
 import { isActive, isPending, nodeState } from '@systole/crm';
 import { readClusterState } from '@systole/pe';
+import { isDelayed } from '@systole/services/jobs/delay';
 import type { JobSituation } from '@systole/services/jobs/tend';
 import { onlyWith } from './one-resource.ts';
 import type { StatusSources } from './status-sources.ts';
@@ -58,6 +67,9 @@ export function jobSituation(
       .filter((one) => one.inCluster === 'true' && one.isRemote !== true && historyOf(one, resource).some(hasStarted))
       .map(({ id, name = id }) => name),
     isGone: (name) => isGone(cib, name, resource),
-    mayStart: () => !mayHaveRival() && isEnabled(cib, resource, self, { now: wall(), timeZone }),
+    mayStart: () =>
+      !mayHaveRival() &&
+      !jobsOf(cib.configuration).some((job) => job.resource === resource && isDelayed(cib, job, self, wall())) &&
+      isEnabled(cib, resource, self, { now: wall(), timeZone }),
   };
 }

@@ -78,10 +78,11 @@ export class SharedStatus {
     }));
   }
 
-  /** Computes the status immediately, regardless of cost. For agents, on which a failover may be waiting. */
-  report(): StatusReport {
+  /** Computes the status immediately, regardless of cost. For agents, on which a failover may be waiting. With `hasOutput`, it quotes failed operations. */
+  report({ hasOutput = true } = {}): StatusReport {
     const bare = this.#bare();
-    const report = this.#explained(bare, this.#facts(), servicesWithData(this.#sources.node.cib, bare.resources));
+    const facts = { ...this.#facts(), ...(!hasOutput && { outputOf: () => undefined }) };
+    const report = this.#explained(bare, facts, servicesWithData(this.#sources.node.cib, bare.resources));
     const { forcedStops } = this.#changeTimes;
     return forcedStops.length === 0 ? report : { ...report, forcedStops };
   }

@@ -17,7 +17,11 @@ const failedEvent = (at: number, operation: string, output?: string): EventRow =
 
 /** The output of each finding, if the status has these failures at `last` (seconds) and this node has logged `events`. */
 function outputsOf(events: readonly EventRow[], last: number, operations: readonly string[]): readonly unknown[] {
-  const { facts } = new ChangeTimes({ from: () => events, listen: () => () => undefined });
+  const { facts } = new ChangeTimes({
+    from: () => events,
+    outputOf: ({ fields }: EventRow) => fields['output'],
+    listen: () => () => undefined,
+  });
   const failures = operations.map((operation): FailureRow => ({
     resource: 'web',
     node: 'n2',
@@ -48,7 +52,11 @@ test('the latest forced stops are kept', () => {
     fields: { resource: 'web', node: 'n2', exitReason: 'forced stop: too slow' },
   });
   const events = [...Array.from({ length: 30 }, (_, at) => killed(at)), failedEvent(40, 'stop')];
-  const { forcedStops } = new ChangeTimes({ from: () => events, listen: () => () => undefined });
+  const { forcedStops } = new ChangeTimes({
+    from: () => events,
+    outputOf: ({ fields }: EventRow) => fields['output'],
+    listen: () => () => undefined,
+  });
   expect(forcedStops).toHaveLength(20);
   expect(forcedStops.at(-1)).toEqual({ resource: 'web', node: 'n2', at: 29, reason: 'forced stop: too slow' });
 });

@@ -27,22 +27,20 @@ function situation({
   isTwoNodeMode = false,
   quorum = 'held',
   isAgreed = true,
-  isSupported = true,
 } = {}) {
   const imported = importCib(`<cib><configuration><crm_config/>
 <nodes><node id="n1" uname="n1">${pair('instance_attributes', attribute)}</node><node id="n2" uname="n2"/></nodes>
 <resources><primitive ${agent}>${pair('meta_attributes', meta)}</primitive></resources><constraints/></configuration>
 <status>${state('n1', member, own)}${state('n2', peer, ofPeer)}</status></cib>`);
   if (!imported.ok) throw new Error('no CIB');
-  const controller = { state: { quorum, isAgreed, dc: 'n1' }, supports: () => isSupported };
+  const controller = { state: { quorum, isAgreed, dc: 'n1' } };
   const node = { cib: imported.value.cib, self: 'n1', controller, isTwoNodeMode } as unknown as StatusSources['node'];
   return jobSituation({ node, wall: () => 0, timeZone: 'UTC' }, 'dump');
 }
 
-test('a member does nothing without quorum, before the members agree on the CIB, or during an upgrade', () => {
+test('a member does nothing without quorum, or before the members agree on the CIB', () => {
   expect(situation({ quorum: 'lost' })).toBeUndefined();
   expect(situation({ isAgreed: false })).toBeUndefined();
-  expect(situation({ isSupported: false })).toBeUndefined();
 });
 
 test('a holder is a member on which the job has started, and is not stopping', () => {

@@ -25,7 +25,14 @@ const [crash, stop, start] = [
 const idle = event('cluster.settled');
 
 function outagesAfter(events: readonly EventRow[], more: Partial<StatusReport>) {
-  const facts = { ...noFacts, ...new ChangeTimes({ from: () => events, listen: () => () => undefined }).facts };
+  const facts = {
+    ...noFacts,
+    ...new ChangeTimes({
+      from: () => events,
+      outputOf: ({ fields }: EventRow) => fields['output'],
+      listen: () => () => undefined,
+    }).facts,
+  };
   const status = report({ ...more, troubles: collectFindings(report(more), now, facts) });
   return incidentsOf(status, now, facts).filter(({ level }) => level === 'down');
 }

@@ -59,6 +59,7 @@ test('an absent node is dated from its last heartbeat, until it returns', () => 
   });
   const beginnings = new ChangeTimes({
     from: () => [row(1000, 'node.lost', { node: 'n2', silentMs: 350 })],
+    outputOf: ({ fields }: EventRow) => fields['output'],
     listen: (listener) => {
       listeners.push(listener);
       return () => undefined;

@@ -1,12 +1,13 @@
 /** The scheduled jobs of a configuration, and their records in the status. */
 import { defined } from '@systole/kernel';
+import type { Cib } from '../model/cib.ts';
 import type { Configuration } from '../model/configuration.ts';
 import type { AgentName } from '../model/resources.ts';
-import type { JobRecord, Status } from '../model/status.ts';
+import type { JobRecord, JobRun, Status } from '../model/status.ts';
 import { unconditionalValues } from '../options/read.ts';
 import { parseBoolean } from '../model/boolean.ts';
 import { allPrimitives } from './primitives.ts';
-import { servicesOfConfiguration } from './services.ts';
+import { type ServiceParts, servicesOfConfiguration } from './services.ts';
 
 export interface Job {
   /** That of its service, unless the service has other programs. */
@@ -52,3 +53,29 @@ export const jobsOf = (configuration: Configuration): readonly Job[] =>
 
 export const jobRecordOf = ({ jobs = {} }: Pick<Status, 'jobs'>, resource: string): JobRecord | undefined =>
   Object.hasOwn(jobs, resource) ? jobs[resource] : undefined;
+
+/** A run that is in progress. */
+export interface CurrentRun extends Pick<JobRun, 'id' | 'node'> {
+  readonly job: Job;
+}
+
+/** Leaves out the runs on nodes that are not members, which nothing can protect or wait for. */
+export const currentRuns = ({ configuration, status }: Cib): readonly CurrentRun[] =>
+  jobsOf(configuration).flatMap((job) => {
+    const [run] = jobRecordOf(status, job.resource)?.runs ?? [];
+    if (run === undefined || run.result !== undefined) return [];
+    const isMember = status.nodes.some(({ id, name = id, inCluster }) => name === run.node && inCluster === 'true');
+    return isMember ? { job, id: run.id, node: run.node } : [];
+  });
+
+export const describeCurrentRun = ({ job, node }: CurrentRun): string => `the run of the job ${job.name} on ${node}`;
+
+/** The services that one needs or runs with, directly or not. */
+export function prerequisitesOf(configuration: Configuration, name: string, only?: 'with'): readonly ServiceParts[] {
+  const services = new Map(servicesOfConfiguration(configuration).map((one) => [one.name, one]));
+  const names = new Set([name]);
+  for (const one of names)
+    for (const { service, isWith } of services.get(one)?.needs ?? [])
+      if (only === undefined || isWith) names.add(service);
+  return [...names].slice(1).flatMap((one) => services.get(one) ?? []);
+}

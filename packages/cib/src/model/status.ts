@@ -55,7 +55,7 @@ export interface JobRun {
   /** Absent while it is in progress. An interrupted run may have done any part of its work. Only a timer unit has missed runs. */
   readonly result?: 'succeeded' | 'failed' | 'timedOut' | 'interrupted' | 'missed';
   readonly cause?: string;
-  /** The last lines, with secrets masked. */
+  /** Only for feature set 16, whose members store the end of a run's output. The others delete it. */
   readonly output?: string;
   /** A cleanup has acknowledged its failure. */
   readonly isDismissed?: true;

@@ -8,7 +8,7 @@ import { declaredState } from '@systole/language/edits/declared-state';
 import { isResource } from '@systole/language/model/items';
 import { Session } from '@systole/language/session';
 import { printNewFindings } from '../editing/commit.ts';
-import { host } from '../editing/editing-session.ts';
+import { host, isCollecting } from '../editing/editing-session.ts';
 import { present } from '../host/time-zone.ts';
 import { applyOptions } from '../options/root.ts';
 import { admitLocally, overrideOf, printWarnings } from '../shell/admission.ts';
@@ -17,7 +17,8 @@ import { readCommandOptions } from '../shell/command-options.ts';
 import type { Context } from '../shell/context.ts';
 import { exitStatus, UsageError } from '../shell/failure.ts';
 import { warnOfRiskyChange } from '../shell/resilience.ts';
-import { needPrune } from './prune.ts';
+import { statement } from './configure/edit.ts';
+import { needPrune } from './stack/prune.ts';
 
 interface Comparison {
   readonly before: Cib;
@@ -126,4 +127,10 @@ export async function apply(context: Context, args: readonly string[]): Promise<
     { ...facts, ...(committed === undefined ? {} : { version: committed.version }) },
     committed === undefined ? '' : `${summary}committed as configuration ${committed.version}`,
   );
+}
+
+/** `configure apply`. In a session, the file only changes the draft, which the operator still has to commit. */
+export async function applyInSession(context: Context, args: readonly string[]): Promise<void> {
+  if (!isCollecting(context)) return await apply(context, args);
+  await statement(context, ['load', 'push', ...args.filter((one) => one !== '--prune')]);
 }

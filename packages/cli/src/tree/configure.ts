@@ -293,7 +293,7 @@ export const configure: Level = {
       options: applyOptions,
       arguments: [one('FILE', 'file')],
       isRaw: true,
-      run: async (context, args) => (await configureCommands()).applyFile(context, args),
+      run: async (context, args) => (await import('../commands/apply.ts')).applyInSession(context, args),
     },
   ],
 };

@@ -75,7 +75,7 @@ export const node: Level = {
       details:
         'The start guard (prevent-external-start) stays closed while the daemon is stopped, because another node may be ' +
         'running the service. This command releases the given units, or all of them, until the daemon runs again. ' +
-        'While the daemon is running, use "systole node maintenance" instead.',
+        'While the daemon is running, use "systole resource maintenance" instead.',
       examples: ['systole node unguard shop.service'],
       arguments: [any('UNIT', 'text')],
       changesMachine: true,

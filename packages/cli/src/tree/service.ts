@@ -35,7 +35,7 @@ export const service: Level = {
         'systole service add web --unit nginx --ip 10.0.0.100 --check http://localhost/ --stateless',
         'systole service add worker --command "/opt/shop/worker --queue mail" --user shop --no-data',
         'systole service add wiki --unit wiki --ip 10.0.0.100 --data /var/lib/wiki --disk /dev/vdb',
-        'systole service add backup --command /usr/local/bin/dump-db --schedule 03:00 --with db',
+        'systole service add backup --command /usr/local/bin/dump-db --schedule 03:00 --with db --shared-data',
         'systole service add blog --unit php8.2-fpm --unit nginx --ip 10.0.0.100 --ip fd00::100 --needs db --stateless',
       ],
       arguments: [one('NAME', 'text'), any('OPTION', 'text')],

@@ -6,7 +6,7 @@ import { useCluster } from '../cluster.ts';
 import { Action } from '../components/action.tsx';
 import { Card, ShortList } from '../components/layout.tsx';
 import { Badge } from '../components/status.tsx';
-import { Message, Output } from '../components/text.tsx';
+import { Message } from '../components/text.tsx';
 import { durationOf, timeOf } from '../format.ts';
 import { nextRunOf, runStyles } from '../model/services.ts';
 
@@ -36,7 +36,7 @@ export function Job({ job }: { readonly job: JobRow }): JSX.Element {
 
 function Run({ run }: { readonly run: JobRow['runs'][number] }): JSX.Element {
   const { now } = useCluster();
-  const { node, user, trigger, startedAt, endedAt, result, cause, output } = run;
+  const { node, user, trigger, startedAt, endedAt, result, cause } = run;
   const { tone, label } = runStyles[result ?? 'running'];
   // The end of an interrupted run is only the time at which the cluster has noticed it.
   const tookMs =
@@ -56,7 +56,6 @@ function Run({ run }: { readonly run: JobRow['runs'][number] }): JSX.Element {
         <Badge tone={tone}>{label}</Badge>
       </div>
       <p class="muted">{notes.filter(Boolean).join(' · ')}</p>
-      {output !== undefined && <Output label="Last output" lines={[output]} />}
     </li>
   );
 }

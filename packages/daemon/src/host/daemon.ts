@@ -32,7 +32,7 @@ import {
 import { Alarm, type HostClock } from '@systole/linux/system/clock';
 import { freeMemory } from '@systole/linux/system/free-memory';
 import { type LeaseGuardParts, LeaseGuards } from './leases/lease-guards.ts';
-import type { EventLog } from './storage/event-log.ts';
+import { type EventLog, withoutOutput } from './storage/event-log.ts';
 import type { MemberNoteFile } from './storage/member-note-file.ts';
 import type { RecordStore } from './storage/record-store.ts';
 import type { MessagingClient } from './messaging/messaging-client.ts';
@@ -376,7 +376,7 @@ export class Daemon {
       case 'report': {
         const { type: _type, level, event, text, fields, subsystem } = effect;
         // In a log line, `node` is the node that writes it, so the node that the event concerns becomes `about`.
-        const { node: about, ...facts } = fields;
+        const { node: about, ...facts } = fields['node'] === this.node.self ? fields : withoutOutput(fields);
         this.#parts.log[level]({ subsystem, event, ...(about === undefined ? {} : { about }), ...facts }, text);
         if (level !== 'debug') {
           this.#parts.events.add({ at: this.#parts.clock.wall(), level, subsystem, event, text, fields });

@@ -2,28 +2,27 @@
 import { randomBytes } from 'node:crypto';
 import {
   type Change,
+  dataRecordsOf,
   echoesInCib,
   type Job,
   jobRecordOf,
   type JobRun,
   jobsOf,
-  type Secret,
   withoutCredentials,
 } from '@systole/cib';
 import { clusterAuthor } from '@systole/crm';
 import { defined, printable } from '@systole/kernel';
 import type { Logger } from '@systole/linux/system/log';
-import { askSystemd, nextCalendarTime, type Site } from '@systole/machine/units/calendar';
+import { bootMountsAbove } from '@systole/machine/survey/local-state';
+import { nextCalendarTime, type Site } from '@systole/machine/units/calendar';
 import { inspectRun, launchRun } from '@systole/machine/units/job-runs';
 import { inspectTimerRun, readTimer, triggerTimer } from '@systole/machine/units/timer-runs';
 import { awaiting, perform } from '@systole/ra/steps';
 import { describeRun } from '@systole/services/jobs/job-rows';
-import { storedOutput } from '@systole/services/jobs/output';
 import { recordChange, withDismissal } from '@systole/services/jobs/records';
 import { type Inspection, type JobHost, jobResources, tend } from '@systole/services/jobs/tend';
 import { jobSituation } from '@systole/status/job-situation';
 import type { Backend } from '../http/request/backend.ts';
-import { EnvironmentSecrets } from './resources/environment-secrets.ts';
 import type { PeriodicCheck } from './runtime/periodic-check.ts';
 
 const tickMs = 1000;
@@ -41,7 +40,6 @@ interface RunnerParts extends Site, Pick<Backend, 'node' | 'wall' | 'timeZone' |
 export class JobRunner {
   readonly #parts: RunnerParts;
   readonly #host: JobHost;
-  readonly #secrets: EnvironmentSecrets;
   readonly #closing = new AbortController();
   readonly #busy = new Set<string>();
   /** The last error of each job, so that a lasting one is logged once. */
@@ -52,9 +50,6 @@ export class JobRunner {
 
   constructor(parts: RunnerParts) {
     this.#parts = parts;
-    this.#secrets = new EnvironmentSecrets((unit, names) =>
-      askSystemd(parts, ['systemctl', 'show', `--property=${names}`, '--', unit]),
-    );
     this.#host = {
       situation: (resource) => jobSituation(parts, resource),
       commit: (change) => awaiting(this.#commit(change)),
@@ -123,17 +118,11 @@ export class JobRunner {
     return answer.ok;
   }
 
-  /** Its secrets may be changed during the run, so they are also read now. */
   async #launch(job: Job, id: string): Promise<string | undefined> {
-    await this.#secretsOf(job);
-    return await launchRun(this.#parts, job, id);
-  }
-
-  async #secretsOf({ resource, unit, parameters }: Job): Promise<readonly Secret[]> {
-    const file = parameters.get('environment_file');
-    const environments = unit === undefined ? (file ? [{ file }] : []) : [{ unit }];
-    const own = await this.#secrets.ofService({ resource, parameters: Object.fromEntries(parameters), environments });
-    return [...echoesInCib(this.#parts.node.cib), ...own];
+    const { mounts = [], declared = 'auto' } =
+      dataRecordsOf(this.#parts.node.cib.configuration).get(job.resource) ?? {};
+    const points = [...mounts, ...(await bootMountsAbove(job.parameters.get('directory') ?? '/'))];
+    return await launchRun(this.#parts, job, id, { points, storage: declared });
   }
 
   async #inspect(job: Job, run: JobRun | undefined): Promise<Inspection> {
@@ -142,13 +131,9 @@ export class JobRunner {
         ? await inspectTimerRun(this.#parts, job.unit ?? '', run.id, Math.floor(this.#parts.wall() / 1000))
         : await inspectRun(this.#parts, job, run?.id);
     if (found.state !== 'ended') return found;
-    const secrets = await this.#secretsOf(job);
-    const { output = '', cause, ...ending } = found.ending;
-    const masked = defined({
-      output: storedOutput(output, secrets),
-      cause: cause && printable(withoutCredentials(cause, secrets).slice(0, causeLengthMax).toWellFormed()),
-    });
-    return { ...found, ending: { ...ending, ...masked } };
+    const { cause } = found.ending;
+    const masked = cause && withoutCredentials(cause, echoesInCib(this.#parts.node.cib)).slice(0, causeLengthMax);
+    return { ...found, ending: { ...found.ending, ...defined({ cause: masked && printable(masked.toWellFormed()) }) } };
   }
 
   /** Only failures go into the event history, which a job that runs every minute would otherwise fill. */

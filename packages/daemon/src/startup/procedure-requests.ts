@@ -1,11 +1,12 @@
 /** Makes the requests of a driven procedure on behalf of this daemon. */
 import type { Gathered } from '@systole/api';
+import { withQuorum } from '@systole/cib';
 import type { NodeRequest } from '@systole/node';
 import type { Reply, Request } from '@systole/procedures/driven-requests';
 import { unpackAnswers } from '../host/answers/unpack-answers.ts';
 import type { Backend } from '../http/request/backend.ts';
 
-type Sources = Pick<Backend, 'request' | 'predict' | 'wall' | 'timeZone'>;
+type Sources = Pick<Backend, 'request' | 'predict' | 'answers' | 'node' | 'wall' | 'timeZone'>;
 type Question = Extract<NodeRequest, { type: 'gather' }>['question'];
 
 async function gather({ request }: Sources, question: Question): Promise<Gathered['parts'] | undefined> {
@@ -32,6 +33,16 @@ export async function fulfil(sources: Sources, wanted: Request): Promise<Reply> 
       for (const target of wanted.targets)
         if (!(await sources.request({ type: 'cleanUp', ...target, isWhole: false })).ok) return {};
       return { isCleaned: true };
+    case 'forecast': {
+      const present = { now: sources.wall(), timeZone: sources.timeZone };
+      const forecast = await sources.answers.ask(
+        wanted,
+        withQuorum(sources.node.cib, true),
+        present,
+        'systole --dry-run …',
+      );
+      return forecast.ok ? { interrupted: (forecast.value.runs ?? []).map(({ id }) => id) } : {};
+    }
     case 'settle': {
       const settled = await sources.predict({ type: 'settle' }, wanted.cib, {
         now: sources.wall(),

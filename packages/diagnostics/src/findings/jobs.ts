@@ -1,16 +1,17 @@
 /** Reports the jobs whose last run was not successful, or whose next run is overdue or missing. */
 import type { JobProblem, JobRow, StatusFinding, StatusReport } from '@systole/api';
-import { defined, printable, sh } from '@systole/kernel';
+import { printable, sh } from '@systole/kernel';
 
 function remedyOf(
   { service, state, node, runs }: JobRow,
   { kind, isRepeated }: JobProblem,
 ): Pick<StatusFinding, 'code' | 'advice'> {
   const [show, run] = [sh`systole service show ${service}`, sh`systole service run ${service}`];
+  const logs = sh`systole service logs ${service}`;
   const dismiss = `to dismiss this: ${sh`systole service cleanup ${service}`}`;
   switch (kind) {
     case 'failed':
-      return { code: 'job.failed', advice: `read its output (${show}), fix the cause, and run: ${run}; ${dismiss}` };
+      return { code: 'job.failed', advice: `read its output (${logs}), fix the cause, and run: ${run}; ${dismiss}` };
     case 'interrupted':
       if (isRepeated === true)
         return { code: 'job.interrupted', advice: `it is repeated automatically; for the result: ${show}` };
@@ -29,23 +30,20 @@ function remedyOf(
     case 'overlong':
       return {
         code: 'job.overlong',
-        advice: `read its output (${sh`systole service logs ${service}`}); to end it, stop and start the service`,
+        advice: `read its output (${logs}); to end it, stop and start the service`,
       };
   }
 }
 
 export const jobFindings = ({ jobs = [] }: Pick<StatusReport, 'jobs'>): readonly StatusFinding[] =>
   jobs.flatMap((job): readonly StatusFinding[] => {
-    const { name, resource, problem, runs } = job;
+    const { name, resource, problem } = job;
     if (problem === undefined) return [];
-    const last = problem.kind === 'failed' ? runs.find(({ result }) => result !== undefined) : undefined;
-    const line = last?.output?.split('\n').at(-1);
     return [
       {
         ...remedyOf(job, problem),
         level: 'warning',
         text: printable(`job ${name}: ${problem.text}`),
-        ...defined({ cause: line && printable(line) }),
         about: { resource },
         cures: [],
       },

@@ -3,6 +3,7 @@ import {
   allPrimitives,
   type Cib,
   healthCheckMeta,
+  jobsOf,
   metaAttribute,
   policyInput,
   recoveryOf,
@@ -37,12 +38,16 @@ export interface UnitService {
   readonly unit?: string;
   /** That unit, or the ones with which the distribution would start the same server. */
   readonly units: readonly string[];
+  /** The resource runs its unit only at the times of a schedule. */
+  readonly isJob: boolean;
   /** It is not cloned, so a second copy is a fault. */
   readonly isSingle: boolean;
   /** False for `is-managed=false`, but not during maintenance. */
   readonly isManaged: boolean;
   /** The resource is unmanaged, or it, the cluster or the node is in maintenance. An operator may then start it. */
   readonly isReleased: boolean;
+  /** Only the node's maintenance has released it, so the cluster may be running it on another node. */
+  readonly mayRunElsewhere: boolean;
   /** systemd skips the starts that the cluster has not asked for. By default, unless a second copy is harmless. */
   readonly preventsExternalStart: boolean;
   /** `prevent-external-start` is set explicitly, so a health check that passes on a standby is taken for a second copy. */
@@ -81,7 +86,15 @@ export function unitServices(
   present: { readonly now: number; readonly timeZone: string },
 ): readonly UnitService[] {
   const { resources } = cib.configuration;
-  if (![...allPrimitives(resources), ...templatesIn(resources).values()].some(({ agent }) => isRelevant(agent)))
+  const jobUnits = new Map(
+    jobsOf(cib.configuration).flatMap(({ resource, schedule, unit }) =>
+      schedule !== undefined && unit ? [[resource, unit] as const] : [],
+    ),
+  );
+  if (
+    jobUnits.size === 0 &&
+    ![...allPrimitives(resources), ...templatesIn(resources).values()].some(({ agent }) => isRelevant(agent))
+  )
     return [];
   // Operation histories are most of the policy engine's work, and say nothing about the settings.
   const nodes = cib.status.nodes.map((one) => ({ ...one, history: [] }));
@@ -89,25 +102,29 @@ export function unitServices(
   const isInMaintenance = state.nodes.some(({ name, isMaintenance }) => name === node && isMaintenance);
   const primitives = state.instances.filter(isPrimitive).filter((one) => topOf(one, true).kind !== 'bundle');
   return [...new Map(primitives.map((one) => [one.configId, one])).values()]
-    .filter(({ agent }) => isRelevant(agent))
+    .filter(({ configId, agent }) => isRelevant(agent) || jobUnits.has(configId))
     .map((instance) => {
       const { configId: id, agent, meta, definition } = instance;
       const target = definition.healthCheck?.[healthCheckMeta.target];
       const isSingle = topOf(instance, true).kind !== 'clone';
       const guard = meta.has('prevent-external-start') ? metaAttribute(meta, 'prevent-external-start') : undefined;
+      const jobUnit = jobUnits.get(id);
+      const units = agent.class === 'ocf' && isIgnoredOn(state, instance, node) ? [] : unitsOf(agent);
       return {
         id,
         agent,
-        units: agent.class === 'ocf' && isIgnoredOn(state, instance, node) ? [] : unitsOf(agent),
+        units: jobUnit === undefined ? units : [jobUnit],
+        isJob: jobUnit !== undefined,
         isSingle,
         isManaged: metaAttribute(meta, 'is-managed'),
         isReleased: !instance.isManaged || isInMaintenance,
+        mayRunElsewhere: isSingle && instance.isManaged && isInMaintenance,
         preventsExternalStart: guard ?? (isSingle && recoveryOf(cib.configuration, id).allowance === undefined),
         trustsStandbyCheck: guard === true,
         startTimeoutMs: operationTimeoutMs(state, instance, 'start', 0),
         stopTimeoutMs: operationTimeoutMs(state, instance, 'stop', 0),
         ...defined({
-          unit: ownUnit(agent),
+          unit: jobUnit ?? ownUnit(agent),
           healthCheck:
             target === undefined ? undefined : { target, timeoutMs: metaAttribute(meta, 'health-check-timeout') },
         }),

@@ -84,11 +84,11 @@ const generousStopMs = 120_000;
 /** The kinds that explain how the cluster treats a unit, and need no fix. */
 export const isInformational = ({ kind }: UnitHazard): boolean => kind === 'workers' || kind === 'sessions';
 
-export const persistentTimerWarning = (timer: string, where = ''): string =>
-  `${timer} has Persistent=true${where}, and each node records its own last run, so the job runs again after every move`;
-
-function settingHazards({ unit, healthCheck, stopTimeoutMs, isSingle }: UnitService, units: Units): readonly Found[] {
-  if (unit === undefined) return [];
+function settingHazards(
+  { unit, healthCheck, stopTimeoutMs, isSingle, isJob }: UnitService,
+  units: Units,
+): readonly Found[] {
+  if (unit === undefined || isJob) return [];
   const own = withParts(unit, units).flatMap((name) => {
     const facts = units.get(name);
     return facts?.isLoaded === true ? [{ name, ...facts }] : [];
@@ -186,7 +186,7 @@ function wordsFor(
       };
     case 'persistent':
       return {
-        text: persistentTimerWarning(unit, ` on ${nodes}`),
+        text: `${unit} has Persistent=true on ${nodes}, and each node records its own last run, so the job runs again after every move`,
         advice: `set Persistent=false (${sh`systemctl edit ${unit}`}), unless the job of ${name} is safe to repeat`,
       };
     case 'workers':

@@ -1,9 +1,18 @@
 /** Predicts which running services a change would stop, and whether it can have its effect. This runs the policy engine. */
-import { type Cib, pendingOperations, policyInput, resourceIdOf, withoutOperations, withQuorum } from '@systole/cib';
+import {
+  type Cib,
+  describeCurrentRun,
+  pendingOperations,
+  policyInput,
+  resourceIdOf,
+  withoutOperations,
+  withQuorum,
+} from '@systole/cib';
 import { readClusterState, servicesIn } from '@systole/pe';
 import { plannedChanges, type Present } from '../decision/plan.ts';
 import { affectedBy } from '../decision/remaining-actions.ts';
 import { settled } from '../decision/stranded-services.ts';
+import { interruptedRuns } from './interrupted-runs.ts';
 import { lostServices } from './lost-services.ts';
 import { moveObstacles } from './move-obstacles.ts';
 import { strictVolumeOutages } from './strict-volumes.ts';
@@ -11,7 +20,12 @@ import type { Forecast } from './verdict.ts';
 
 export function forecastOf(before: Cib, after: Cib, present: Present): Forecast {
   const obstacles = moveObstacles(before, after, present);
-  return { ...interruptionsBy(before, after, present), ...(obstacles.length > 0 && { obstacles }) };
+  const runs = interruptedRuns(before, after, present).map((run) => ({ id: run.id, text: describeCurrentRun(run) }));
+  return {
+    ...interruptionsBy(before, after, present),
+    ...(obstacles.length > 0 && { obstacles }),
+    ...(runs.length > 0 && { runs }),
+  };
 }
 
 function interruptionsBy(before: Cib, after: Cib, present: Present): Forecast {

@@ -26,6 +26,8 @@ export interface Forecast {
   readonly stops: readonly string[];
   /** Explains the stops that the plan does not show. */
   readonly reasons?: readonly string[];
+  /** The runs of jobs that it would interrupt, with their descriptions. */
+  readonly runs?: readonly { readonly id: string; readonly text: string }[];
   /** Why a move would not reach its target. */
   readonly obstacles?: readonly string[];
 }

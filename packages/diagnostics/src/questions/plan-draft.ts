@@ -127,7 +127,8 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
   const forecast =
     'lines' in draft || 'undo' in draft || 'revert' in draft ? forecastOf(cib, after, present) : undefined;
   const stops = forecast?.stops ?? [];
-  const name = harmed(draft, cib, configuration, present) ?? (stops.length === 0 ? undefined : 'stop');
+  const runs = forecast?.runs ?? [];
+  const name = harmed(draft, cib, configuration, present) ?? (stops.length + runs.length === 0 ? undefined : 'stop');
   return {
     plan: {
       base: `${adminEpoch}.${epoch}.${updates}`,
@@ -147,6 +148,11 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
           id,
           text: `this would stop ${namesIn(input.status).of(id)}`,
           advice: 'apply it only if you accept the outage',
+        })),
+        ...runs.map(({ text }): Finding => ({
+          level: 'warning',
+          text: `this would interrupt ${text}`,
+          advice: 'wait until it has ended',
         })),
         ...(forecast?.obstacles ?? []).map((text): Finding => ({ level: 'warning', text, advice: '' })),
         ...(agents === undefined || beyond === undefined ? [] : timeoutFindings(seen, seenAfter, agents)),

@@ -1,21 +1,23 @@
 /** Inspects how a unit, command or Compose project that is about to become a service is installed on this machine. */
 import { createSocket } from 'node:dgram';
 import { existsSync } from 'node:fs';
-import { stat } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Installation, ServiceSurveyRequest } from '@systole/api';
 import { withParts, withTriggered } from '@systole/diagnostics/findings/unit-facts';
-import { persistentTimerWarning, timeSpanMs } from '@systole/diagnostics/findings/unit-hazards';
+import { timeSpanMs } from '@systole/diagnostics/findings/unit-hazards';
 import { defined, ignoreCodes, sh } from '@systole/kernel';
 import { separateStorageOf } from '@systole/linux/system/separate-storage';
+import { literalValue, parseCommandEnvironment } from '@systole/ra/environment-file';
 import { subnetContains } from '@systole/services/definition/subnet';
 import { type Launch, launchOfCommand, launchOfUnit } from '../rehearsal/launch.ts';
 import { describeObstacle, rehearse } from '../rehearsal/rehearse.ts';
 import { type Interface, listOf } from '../system/network-state.ts';
 import { runFile } from '../system/run-file.ts';
 import { inspectionMs, systemctlOutput } from '../system/systemctl.ts';
+import { schedulesIn } from '../units/timer-runs.ts';
 import { isLinked } from '../units/unit-links.ts';
 import { queryUnits } from '../units/units.ts';
 import { digestConfiguration, usualConfiguration } from './configuration-files.ts';
@@ -74,12 +76,13 @@ export async function unitsOfService(unit: string, timeoutMs: number): Promise<r
 }
 
 const unitProperties =
-  'Id,Persistent,ActiveState,UnitFileState,Type,RemainAfterExit,TriggeredBy,' +
+  'Id,Persistent,Unit,TimersCalendar,ActiveState,UnitFileState,Type,RemainAfterExit,TriggeredBy,' +
   'WorkingDirectory,FragmentPath,TimeoutStartUSec,TimeoutStopUSec,StateDirectory,ReadWritePaths';
 
 interface ShownUnit {
   readonly name: string;
   readonly launch: Launch;
+  readonly text: string;
   readonly value: (key: string) => string | undefined;
 }
 
@@ -90,7 +93,7 @@ async function showUnits(unit: string): Promise<readonly ShownUnit[]> {
     const launch = launchOfUnit(name, units);
     if (launch === undefined) return [];
     const text = await systemctlOutput(inspectionMs, 'show', `--property=${unitProperties}`, '--', name);
-    return [{ name, launch, value: (key) => new RegExp(`^${key}=(.+)$`, 'm').exec(text)?.[1] }];
+    return [{ name, launch, text, value: (key) => new RegExp(`^${key}=(.+)$`, 'm').exec(text)?.[1] }];
   });
   return (await Promise.all(shown)).flat();
 }
@@ -132,6 +135,9 @@ async function installedUnit(unit: string, isJob: boolean): Promise<Software> {
     ...all.flatMap(({ value, launch }) => [value('FragmentPath') ?? '', ...launch.environmentFiles]),
     ...(packaged === undefined ? [] : configurationOfPackage(packaged, baseName)),
   ];
+  const persistentTimers = all
+    .filter(({ value }) => value('Persistent') === 'yes')
+    .map(({ name, value, text }) => ({ timer: name, service: value('Unit') ?? '', schedules: schedulesIn(text) }));
   const pids = await processesOfUnits(all.map(({ name }) => name));
   const state = await withProcessClues({ ...cluesOfUnits(all), pids });
   return {
@@ -139,9 +145,7 @@ async function installedUnit(unit: string, isJob: boolean): Promise<Software> {
     ...(await localState(state, mayBeState)),
     ...rehearsed,
     problems: [...rehearsed.problems, ...unsuitable],
-    warnings: all
-      .filter(({ value }) => value('Persistent') === 'yes')
-      .map(({ name }) => `${persistentTimerWarning(name)}; set Persistent=false, unless the job is safe to repeat`),
+    ...(persistentTimers.length > 0 && { persistentTimers }),
     unitId: own.value('Id') ?? unit,
     ...((await isLinked(own.value('Id') ?? unit)) && { isLinked: true }),
     isRunning: timed.some(({ value }) => /^(?:active|activating|reloading)$/.test(value('ActiveState') ?? '')),
@@ -178,6 +182,7 @@ export async function stateCluesOf(unit: string): Promise<Omit<StateClues, 'pids
 async function installedCommand(command: string, request: ServiceSurveyRequest, agentState: string): Promise<Software> {
   const { name, user, directory, environment, environmentFile } = request;
   const launch = launchOfCommand({ command, user, directory, environment, environmentFile });
+  const rehearsed = await rehearsalOf([launch]);
   const pids = await processesOfSession(`${agentState}/command-${name}-server/pid`);
   const state = await localState(
     await withProcessClues({
@@ -190,10 +195,22 @@ async function installedCommand(command: string, request: ServiceSurveyRequest, 
   );
   return {
     ...nothing,
-    ...(await rehearsalOf([launch])),
+    ...rehearsed,
+    problems: [...rehearsed.problems, ...(await ambiguousValues(environmentFile))],
     ...state,
     ...(await filesOf(name, [launch], launch.environmentFiles)),
   };
+}
+
+/** The rehearsal reports a file that cannot be read. The problems never quote a line, which may hold a secret. */
+async function ambiguousValues(file: string | undefined): Promise<readonly string[]> {
+  if (file === undefined || (await statOf(file))?.isFile() !== true) return [];
+  return parseCommandEnvironment(await readFile(file, 'latin1'))
+    .assignments.filter((one) => one.quoting !== 'unbalanced' && literalValue(one) !== one.value)
+    .map(
+      ({ line }) =>
+        `line ${line} of ${file} has a backslash that systemd would remove, but Systole keeps; put the value in single quotes, without escapes`,
+    );
 }
 
 /** Images also declare volumes for caches and sockets, so an anonymous volume counts by its mount point and its content. */

@@ -164,6 +164,12 @@ export function bootMounts(fstab: string): ReadonlySet<string> {
 export const readBootMounts = async (): Promise<ReadonlySet<string>> =>
   bootMounts((await ifPresent(readFile('/etc/fstab', 'utf8'))) ?? '');
 
+/** The mounts of `/etc/fstab` that contain a directory. Without one of them, a program would write to the disk below. */
+export async function bootMountsAbove(directory: string): Promise<readonly string[]> {
+  const path = await resolved(directory);
+  return [...(await readBootMounts())].filter((point) => point !== '/' && isWithin(path, point));
+}
+
 /** For a service that the cluster does not manage yet. A directory that it declares counts even if it is still empty. */
 export async function localState(
   clues: StateClues,

@@ -14,8 +14,8 @@ import { reloadUnits } from '../system/systemctl.ts';
 
 const dropInText = (
   unit: string,
-): string => `# The cluster manages this unit (prevent-external-start). To start it here, use "systole resource move".
-# To start it with systemctl, first run "systole node maintenance", or "systole node unguard" if the daemon is stopped.
+): string => `# The cluster manages this unit (prevent-external-start). To start it here, use "systole resource move" or "systole service run".
+# To start it with systemctl, first run "systole resource maintenance", or "systole node unguard" if the daemon is stopped.
 [Unit]
 Wants=systole-guard.service
 After=systole-guard.service

@@ -1,9 +1,9 @@
 /** Observes the runs of the service that a timer unit starts. */
 import { defined } from '@systole/kernel';
-import { tailBytes } from '@systole/services/jobs/output';
 import type { Ending } from '@systole/services/jobs/records';
 import type { Inspection, TimerReading } from '@systole/services/jobs/tend';
 import { askSystemd, type Site, timesIn } from './calendar.ts';
+import { endingProperties, hasFailedTest, skipped, unitEnding, valueIn } from './unit-ending.ts';
 
 /** systemd logs these when a unit has become inactive. */
 const endMessages = { succeeded: '7ad2d189f7e94e70a38c781354912448', failed: 'd9b373ed55a64feb8242e02dbe79a49c' };
@@ -11,22 +11,30 @@ const endMessages = { succeeded: '7ad2d189f7e94e70a38c781354912448', failed: 'd9
 const show = (site: Site, unit: string, properties: string): Promise<string> =>
   askSystemd(site, ['systemctl', 'show', `--property=${properties}`, '--', unit]);
 
-const valueIn = (shown: string, name: string): string => new RegExp(`^${name}=(.*)$`, 'm').exec(shown)?.[1] ?? '';
+/** A start that systemd skips has no invocation ID. */
+const skippedPrefix = 'skipped-';
 
 const serviceOf = async (site: Site, timer: string): Promise<string> =>
   valueIn(await show(site, timer, 'Unit'), 'Unit');
 
+/** The calendar events in a timer's property `TimersCalendar`. */
+export const schedulesIn = (shown: string): readonly string[] =>
+  [...shown.matchAll(/OnCalendar=(.+?) ;/g)].map(([, schedule = '']) => schedule);
+
 export async function readTimer(site: Site, timer: string): Promise<TimerReading> {
   const own = await show(site, timer, 'Unit,TimersCalendar,InactiveExitTimestamp,InactiveExitTimestampMonotonic');
-  const schedules = [...own.matchAll(/OnCalendar=(.+?) ;/g)].map(([, schedule = '']) => schedule);
+  const schedules = schedulesIn(own);
   const service = await show(
     site,
     valueIn(own, 'Unit'),
-    'InvocationID,InactiveExitTimestamp,InactiveExitTimestampMonotonic',
+    'InvocationID,InactiveExitTimestamp,InactiveExitTimestampMonotonic,ConditionResult,ConditionTimestamp,ConditionTimestampMonotonic',
   );
-  const [id, [startedAt]] = [valueIn(service, 'InvocationID'), timesIn(service)];
-  const beginning = (shown: string): number => Number(valueIn(shown, 'InactiveExitTimestampMonotonic'));
-  const isCurrent = id !== '' && startedAt !== undefined && beginning(service) >= beginning(own);
+  const isSkipped = hasFailedTest(service, 'Condition');
+  const beginning = isSkipped ? 'ConditionTimestamp' : 'InactiveExitTimestamp';
+  const [monotonic, [startedAt]] = [valueIn(service, `${beginning}Monotonic`), timesIn(valueIn(service, beginning))];
+  const id = isSkipped ? `${skippedPrefix}${monotonic}` : valueIn(service, 'InvocationID');
+  const isCurrent =
+    id !== '' && startedAt !== undefined && Number(monotonic) >= Number(valueIn(own, 'InactiveExitTimestampMonotonic'));
   return {
     schedules,
     ...defined({ activeSince: timesIn(valueIn(own, 'InactiveExitTimestamp'))[0] }),
@@ -40,6 +48,7 @@ export async function triggerTimer(site: Site, timer: string): Promise<void> {
 
 /** systemd forgets a run when the next one begins, and when it unloads the unit. */
 async function loggedEnding(site: Site, id: string): Promise<Omit<Ending, 'endedAt'>> {
+  await askSystemd(site, ['journalctl', '--sync']);
   const matches = [`INVOCATION_ID=${id}`, ...Object.values(endMessages).map((one) => `MESSAGE_ID=${one}`)];
   const text = await askSystemd(site, [
     'journalctl',
@@ -54,27 +63,16 @@ async function loggedEnding(site: Site, id: string): Promise<Omit<Ending, 'ended
     : { result: 'interrupted', cause: 'systemd has no record of its end' };
 }
 
-function shownEnding(shown: string): Omit<Ending, 'endedAt'> {
-  const result = valueIn(shown, 'Result');
-  const status = valueIn(shown, 'ExecMainStatus');
-  if (result === 'timeout') return { result: 'timedOut' };
-  // Code 2 is a signal. systemd counts SIGTERM as a success, unless the service is a one-shot.
-  if (valueIn(shown, 'ExecMainCode') === '2' && status === '15')
-    return { result: 'interrupted', cause: 'it was stopped' };
-  if (result === 'success') return { result: 'succeeded' };
-  return { result: 'failed', cause: result === 'exit-code' && status !== '0' ? `exit code ${status}` : result };
-}
-
-/** The output is not masked yet. `now` is Unix time in seconds. */
+/** `now` is Unix time in seconds. */
 export async function inspectTimerRun(site: Site, timer: string, id: string, now: number): Promise<Inspection> {
-  const properties = 'InvocationID,ActiveState,SubState,Result,ExecMainCode,ExecMainStatus,StateChangeTimestamp';
-  const shown = await show(site, await serviceOf(site, timer), properties);
-  const isShown = valueIn(shown, 'InvocationID') === id;
+  const unit = await serviceOf(site, timer);
+  if (id.startsWith(skippedPrefix)) return { state: 'ended', ending: { ...skipped(unit), endedAt: now } };
+  const shown = await show(site, unit, `InvocationID,ActiveState,StateChangeTimestamp,${endingProperties}`);
+  // A later start that was skipped keeps the ID.
+  const isShown = valueIn(shown, 'InvocationID') === id && !hasFailedTest(shown, 'Condition');
   const isOver =
     ['inactive', 'failed'].includes(valueIn(shown, 'ActiveState')) || valueIn(shown, 'SubState') === 'exited';
   if (isShown && !isOver) return { state: 'running' };
-  const script = `journalctl --sync; journalctl --quiet --output=cat --lines=10 "_SYSTEMD_INVOCATION_ID=$1" | tail -c ${tailBytes}`;
-  const output = await askSystemd(site, ['sh', '-c', script, 'sh', id]);
-  const ending = isShown ? shownEnding(shown) : await loggedEnding(site, id);
-  return { state: 'ended', ending: { ...ending, endedAt: (isShown ? timesIn(shown)[0] : undefined) ?? now, output } };
+  const ending = isShown ? unitEnding(unit, shown) : await loggedEnding(site, id);
+  return { state: 'ended', ending: { ...ending, endedAt: (isShown ? timesIn(shown)[0] : undefined) ?? now } };
 }

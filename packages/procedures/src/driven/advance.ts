@@ -2,11 +2,17 @@
 import {
   type Cib,
   checkAccess,
+  type CurrentRun,
+  currentRuns,
+  describeCurrentRun,
+  diff,
   type Ending,
   isAclEnabled,
   type Procedure,
   procedureOfRun,
   refusalText,
+  resourceKey,
+  scopeOf,
   type ServiceOrigin,
   withOutcome,
   withOutcomes,
@@ -20,6 +26,7 @@ import {
   cancelled,
   type Failure,
   inputOf,
+  isForced,
   type Progress,
   progressOf,
   restrictedUserOf,
@@ -70,6 +77,8 @@ interface Local {
   readonly self: string;
   readonly runId: string;
   readonly report: Report | undefined;
+  /** The result of the last `forecast` request. The driver makes it between an action's own request and its edit. */
+  readonly forecast?: Report | undefined;
   readonly lasted: (condition: string) => number;
 }
 
@@ -79,15 +88,22 @@ const marginMs = 30_000;
 /** How long the memory of a procedure that has ended is kept for its command. */
 const endedMs = 10_000;
 
+/** How long a procedure waits for the run of a job before it is rolled back. It keeps the turn meanwhile. */
+const runWaitMs = 3_600_000;
+
 /** Concurrent procedures share a situation, and evaluating its CIB is most of the cost of a move. */
 const states = new WeakMap<Situation, ClusterState>();
 
-export function advance(situation: Situation, { kinds, self, runId, report, lasted }: Local): Next | undefined {
+export function advance(
+  situation: Situation,
+  { kinds, self, runId, report, forecast, lasted }: Local,
+): Next | undefined {
   const { cib, present } = situation;
   const procedure = procedureOfRun(cib.status, runId);
   const progress = procedure && progressOf(procedure);
   if (procedure === undefined || progress === undefined) return undefined;
   const { node, deadline = Infinity, failure, data } = procedure;
+  const { awaited, ...resumed } = progress;
   const { position, round = 0, rollback, isCancelled, hasEnded, memory = {}, warnings = [] } = progress;
   // The deadline changes when an operator retries a failed action.
   const key = [runId, position, rollback?.undone, round, deadline].join(' ');
@@ -134,9 +150,10 @@ export function advance(situation: Situation, { kinds, self, runId, report, last
     return { key, cib: withProcedure(cib, { ...procedure, node: responsible }) };
   }
 
+  const isOverdue = present.now > deadline * 1000 - marginMs;
   const fail = (why: Failure): Next =>
     mayRollBack
-      ? moveTo({ ...progress, round: 0, warnings: [], rollback: { ...why, undone: 0 } })
+      ? moveTo({ ...resumed, round: 0, warnings: [], rollback: { ...why, undone: 0 } })
       : { key, cib: failProcedure(cib, procedure, why.cause) };
   const commit = (made: Commit<object>): Next => {
     invariant(
@@ -145,6 +162,19 @@ export function advance(situation: Situation, { kinds, self, runId, report, last
     );
     const denial = made.cib && denialOf(procedure, cib, made.cib);
     if (denial !== undefined) return fail(denial);
+    const exposed = made.cib && rollback === undefined ? exposedRuns(procedure, cib, made.cib) : [];
+    if (made.cib !== undefined && exposed.length > 0) {
+      const asked = [key, ...exposed.map(({ id }) => id)].join(' ');
+      const interrupted = forecast?.key === asked ? forecast.reply?.interrupted : undefined;
+      if (interrupted === undefined && isOverdue)
+        return fail({ cause: 'cannot predict the effect on the jobs that are running', code: 'timedOut' });
+      if (interrupted === undefined) return { key: asked, request: { type: 'forecast', change: diff(cib, made.cib) } };
+      const run = exposed.find(({ id }) => interrupted.includes(id));
+      if (run !== undefined) {
+        const waiting = { ...progress, awaited: { resource: run.job.resource, run: run.id } };
+        return moveTo(waiting, cib, `waiting for ${describeCurrentRun(run)}`);
+      }
+    }
     const kept = {
       ...progress,
       memory: { ...memory, ...made.memory },
@@ -158,6 +188,13 @@ export function advance(situation: Situation, { kinds, self, runId, report, last
 
   if (isCancelled === true && mayRollBack) return fail(cancelled);
   if (procedure.step === startingStep) return moveTo(progress);
+  if (awaited !== undefined) {
+    const run = currentRuns(cib).find(({ id }) => id === awaited.run);
+    // After the point of no return, a failure would leave the service half changed, so the wait begins again.
+    if (run === undefined || (isOverdue && !mayRollBack)) return moveTo(resumed);
+    if (!isOverdue) return undefined;
+    return fail({ cause: `${describeCurrentRun(run)} has not ended; to interrupt it, use --force`, code: 'timedOut' });
+  }
   const result = report?.key === key ? report : undefined;
   if (result?.problem !== undefined) return fail({ cause: result.problem, ...defined({ code: result.code }) });
   // Tasks and requests run as root, and no ACL can allow them.
@@ -167,7 +204,6 @@ export function advance(situation: Situation, { kinds, self, runId, report, last
   };
   if ('task' in action) return result === undefined ? unlessDenied({ key, task: action.task }) : commit(done);
 
-  const isOverdue = present.now > deadline * 1000 - marginMs;
   const decision = decide(action, {
     ...situation,
     state,
@@ -183,6 +219,16 @@ export function advance(situation: Situation, { kinds, self, runId, report, last
   if (isOverdue && rollback === undefined)
     return fail({ cause: `timed out while ${procedure.step}`, code: 'timedOut' });
   return decision && unlessDenied({ key, ...decision });
+}
+
+/** The runs that an edit might interrupt. A run that has itself started the procedure is waiting for it, and does not count. */
+function exposedRuns(procedure: Procedure, cib: Cib, after: Cib): readonly CurrentRun[] {
+  if (isForced(procedure) || after.configuration === cib.configuration) return [];
+  const keys = scopeOf(procedure)?.keys;
+  return currentRuns(cib).filter(
+    ({ job: { resource } }) =>
+      resource !== procedure.data?.['caller'] && keys?.includes(resourceKey(resource)) !== false,
+  );
 }
 
 /** Why the procedure's user may not make an edit or, without `after`, act on the machines. The current ACLs apply. */
@@ -269,6 +315,8 @@ function entered(
   }
   const step = `${isUndone ? 'rolling back: ' : ''}${text ?? action.text}`;
   const remains = (isForward ? steps[progress.position]?.remains : undefined) ?? procedure.data?.['remains'];
-  const deadline = after((action.timeoutMs ?? defaultTimeoutMs) + marginMs);
+  const deadline = after(
+    (progress.awaited === undefined ? (action.timeoutMs ?? defaultTimeoutMs) : runWaitMs) + marginMs,
+  );
   return withProgress(withData({ ...procedure, step, deadline }, { remains, ban: banOf(steps)?.id }), progress);
 }

@@ -14,6 +14,9 @@ export class Driver {
   readonly #self: string;
   readonly #kinds: Kinds;
   #report: Report | undefined;
+  /** Kept apart, because the action still needs its own report. */
+  #forecast: Report | undefined;
+  #forecastKey: string | undefined;
   #requestedAt = -Infinity;
   /** Since when each condition has held. */
   #since = new Map<string, number>();
@@ -33,15 +36,25 @@ export class Driver {
       this.#since.set(condition, since);
       return now - since;
     };
-    const next = advance(situation, { kinds: this.#kinds, self: this.#self, runId, report: this.#report, lasted });
+    const next = advance(situation, {
+      kinds: this.#kinds,
+      self: this.#self,
+      runId,
+      report: this.#report,
+      forecast: this.#forecast,
+      lasted,
+    });
     if (next === undefined || !('request' in next)) return next;
-    if (next.key === this.#report?.key && Math.abs(now - this.#requestedAt) < requestEveryMs) return undefined;
+    if (next.request.type === 'forecast') this.#forecastKey = next.key;
+    const isRepeated = [this.#report?.key, this.#forecast?.key].includes(next.key);
+    if (isRepeated && Math.abs(now - this.#requestedAt) < requestEveryMs) return undefined;
     this.#requestedAt = now;
     return next;
   }
 
   report(report: Report): void {
-    this.#report = report;
+    if (report.key === this.#forecastKey) this.#forecast = report;
+    else this.#report = report;
   }
 }
 

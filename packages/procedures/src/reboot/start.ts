@@ -28,7 +28,7 @@ export function obstacleTo(
   const absolute = firstOf(obstacles, 'busy', 'maintenance', 'unmanaged', 'quorum');
   if (absolute !== undefined || isForced) return absolute;
   return (
-    firstOf(obstacles, 'soleCopy', 'resync', 'placement', 'standbyCheck') ??
+    firstOf(obstacles, 'soleCopy', 'resync', 'placement', 'standbyCheck', 'job') ??
     lastReplicaProblem(node, stateOf(facts.cib, facts.present))
   );
 }

@@ -16,17 +16,5 @@ END
 	"$@" /bin/sh -c 'eval "$_launch"' "$OCF_RESOURCE_INSTANCE"
 }
 
-if [ -z "${OCF_output_tail:-}" ]; then
-	launch
-	echo $? >"$1"
-	exit
-fi
-
-# A job also keeps the end of its output, which the journal drops if there is much of it. The two filters exit when their input ends.
-mkfifo "$1.pipe" || exit
-(trap '' TERM && exec tail -c 3000 <"$1.pipe" >"$OCF_output_tail") &
-{
-	launch
-	echo $? >"$1"
-} 2>&1 | (trap '' TERM PIPE && exec tee "$1.pipe")
-wait
+launch
+echo $? >"$1"

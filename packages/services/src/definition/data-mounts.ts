@@ -21,12 +21,17 @@ export function dataMountsOf(
   return [...new Set(points)].toSorted().join(':') || undefined;
 }
 
-/** Contradicts `--shared-data` for each node that has all the data that was found on its system disk. */
+/** Contradicts `--shared-data` and `--stateless` for each node that has all the data that was found on its system disk. */
 export function unsharedData(
   { name, definition, named }: ServiceRequest,
   programs: readonly SurveyedProgram[],
 ): readonly string[] {
-  if (definition['shared-data'] !== true || !named.has('shared-data')) return [];
+  const isClaimed = (key: 'shared-data' | 'stateless'): boolean => definition[key] === true && named.has(key);
+  const isStateless = isClaimed('stateless') && definition['no-data'] !== true;
+  if (!isStateless && !isClaimed('shared-data')) return [];
+  const advice = isStateless
+    ? 'With --stateless, every node would use its own files. Use --local-data or --data instead. If a failover does not need them, add --no-data'
+    : 'Move them to the shared storage and mount it there, or use --local-data. If a failover does not need them, add --force';
   const byNode = Map.groupBy(
     programs.flatMap(({ nodes }) => nodes),
     ({ node }) => node,
@@ -39,7 +44,7 @@ export function unsharedData(
     if (directories.length === 0) return [];
     return (
       `${name} has files in ${printable([...new Set(directories)].join(', '))} on the system disk of ${node}, which is not shared.\n` +
-      '    → Move them to the shared storage and mount it there, or use --local-data. If a failover does not need them, add --force'
+      `    → ${advice}`
     );
   });
 }

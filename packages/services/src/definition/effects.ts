@@ -98,10 +98,9 @@ const declarations = { 'local-data': 'local', 'shared-data': 'shared', 'no-data'
 /** The options that say where the data of a service without a volume is. It has at most one of them. */
 export const declarationKeys = Object.keys(declarations) as readonly (keyof typeof declarations)[];
 
-/** The value of `data-storage`. The files that a job writes, such as backups, do not bind it to a node. */
+/** The value of `data-storage`. */
 export const declaredStorage = (definition: Definition): string | undefined =>
-  declarationKeys.map((key) => definition[key] && declarations[key]).find(Boolean) ??
-  (definition.schedule === undefined ? undefined : 'none');
+  declarationKeys.map((key) => definition[key] && declarations[key]).find(Boolean);
 
 const serviceMeta = ({ containers, own }: Layout, name: string): string | undefined =>
   [...containers, ...own].map((one) => metaOf(one, name)).find(Boolean);
@@ -160,6 +159,8 @@ const effects: { readonly [Key in Exclude<OptionKey, Structural | OfVolume>]: Ef
   'local-data': declaration('local-data'),
   'shared-data': declaration('shared-data'),
   'no-data': declaration('no-data'),
+  // `resources.ts` combines it with the mounts that were found.
+  'data-mount': { write: () => false },
   'data-from': {
     write: (node, { kind }, definition) =>
       kind === 'service' && { meta: { 'data-node': definition['local-data'] && node } },

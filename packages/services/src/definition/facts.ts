@@ -3,6 +3,7 @@ import { type Configuration, servicesOfConfiguration } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import { companionConstraints } from './companion.ts';
 import { dataMountsOf } from './data-mounts.ts';
+import { withoutNamedMounts } from './named-mounts.ts';
 import { type Defaults, surveyedDefaults } from './defaults.ts';
 import { isSameOption } from './differences.ts';
 import { declarationKeys, declaredStorage } from './effects.ts';
@@ -66,7 +67,8 @@ function serversOf({ request, surveyed, stored, loaded, freeId }: Planning): rea
       source('standby-files'),
     ];
     // A repeated declaration must not forget a mount that is missing at the moment.
-    const kept = declaredStorage(definition) === declaredStorage(current) ? old?.mounts : undefined;
+    const kept =
+      declaredStorage(definition) === declaredStorage(current) ? withoutNamedMounts(old?.mounts, current) : undefined;
     const isSearched = !isKept || declarationKeys.some((key) => named.has(key));
     return {
       id: old?.id ?? (index === after.length - 1 ? lastId : undefined) ?? freeId(base),

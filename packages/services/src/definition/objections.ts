@@ -11,6 +11,7 @@ import { durationMs } from './effects.ts';
 import { fastFailoverWarnings } from './fast-failover.ts';
 import { preflight, type Surveys } from './preflight.ts';
 import { programKeys } from './programs.ts';
+import { repeatingTimers } from './repeating-timers.ts';
 import { allowingReplicatedFiles } from './replicated-files.ts';
 import type { ServiceRequest } from './request.ts';
 
@@ -66,7 +67,12 @@ export function objectionsTo(
   const holders = source === undefined ? (existing?.activeNodes ?? []) : [source];
   const expected = allowingReplicatedFiles(surveys, volume?.directories ?? [], holders);
   const found = preflight(definition, expected, existing?.activeNodes);
-  const problems = [...surveys.unchecked, ...found.problems, ...unsharedData(request, surveys.programs)];
+  const problems = [
+    ...surveys.unchecked,
+    ...found.problems,
+    ...unsharedData(request, surveys.programs),
+    ...repeatingTimers(request, surveys.programs),
+  ];
   const warnings = [...found.warnings, ...fastFailoverWarnings(request, after)];
   if (fencing !== undefined) {
     const stateless =

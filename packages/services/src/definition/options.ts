@@ -51,6 +51,10 @@ export interface ServiceOption {
   readonly restarts?: true | 'commands';
   /** It affects only a failover, so a start cannot test it. */
   readonly isFailoverOnly?: true;
+  /** The kinds of things that it makes the cluster run or keep. `test/tidy/rules-table.ts` needs a row for each. */
+  readonly adds?: readonly string[];
+  /** Its absence is harmful, so a whole definition must not omit it. This says what would happen. */
+  readonly ifOmitted?: string;
   /** Why the option cannot be removed from a service, as an instruction. */
   readonly insteadOfUnset?: string;
 }
@@ -68,6 +72,7 @@ const table = {
     value: 'UNIT',
     isList: true,
     restarts: true,
+    adds: ['unit', 'timer'],
     help: 'a systemd unit, such as nginx or report.timer',
   },
   commands: {
@@ -77,6 +82,7 @@ const table = {
     isList: true,
     isSecret: true,
     restarts: true,
+    adds: ['command'],
     help: 'a shell command line that stays in the foreground',
   },
   'start-order': {
@@ -91,6 +97,7 @@ const table = {
     value: 'DIRECTORY',
     contradicts: ['units', 'commands'],
     restarts: true,
+    adds: ['compose'],
     help: 'the directory of a Docker or Podman Compose project',
   },
   ip: {
@@ -126,6 +133,7 @@ const table = {
     isRecord: true,
     restarts: true,
     insteadOfUnset: stopReplicating,
+    adds: ['volume'],
     help: 'a directory or Compose volume to replicate between two nodes',
   },
   disk: {
@@ -180,6 +188,13 @@ const table = {
     help: 'its data is on storage that every node reaches, such as NFS',
   },
   'no-data': { kind: 'flag', contradicts: ['data'], help: 'it needs none of its local files after a failover' },
+  'data-mount': {
+    kind: 'path',
+    value: 'DIRECTORY',
+    isList: true,
+    requires: ['local-data', 'shared-data'],
+    help: 'a mount point that holds its data, besides those that are found: it does not start, and a job does not run, unless that is mounted',
+  },
   needs: {
     kind: 'service',
     value: 'SERVICE',
@@ -197,6 +212,8 @@ const table = {
     value: 'CALENDAR',
     contradicts: ['compose', 'ip', 'check', 'stateless', 'data', 'fast-failover', 'forking'],
     restarts: true,
+    ifOmitted: 'start immediately, and run continuously',
+    adds: ['job'],
     help: 'make it a job that runs at these times, in the calendar syntax of systemd: 03:00, "Mon 04:30 UTC" or *:0/15',
   },
   'run-timeout': {
@@ -230,6 +247,7 @@ const table = {
     value: 'PATH',
     isList: true,
     requires: ['units', 'commands', 'compose'],
+    adds: ['files'],
     help: 'a configuration file or directory to copy from this node to all others; "service publish" copies later changes',
   },
   'standby-check': {
@@ -245,7 +263,13 @@ const table = {
     mayBeEmpty: true,
     help: 'files that must be the same on all nodes (default: its configuration in /etc; "" for none)',
   },
-  user: { kind: 'text', value: 'USER', ...ofCommands, help: 'the user that runs the command (default: root)' },
+  user: {
+    kind: 'text',
+    value: 'USER',
+    ...ofCommands,
+    ifOmitted: 'run as root',
+    help: 'the user that runs the command (default: root)',
+  },
   directory: { kind: 'path', value: 'DIRECTORY', ...ofCommands, help: "the command's working directory" },
   env: { kind: 'variables', value: 'NAME=VALUE', isSecret: true, ...ofCommands, help: 'a variable for the command' },
   'env-file': {
@@ -308,3 +332,7 @@ export function withOptions(definition: Definition, source: Definition, keys: It
   const taken = new Set(keys);
   return mapOptions((key) => (taken.has(key) ? source : definition)[key]);
 }
+
+/** Whether no option of the definition contradicts this one. */
+export const fits = (definition: Definition, key: OptionKey): boolean =>
+  keysOf(definition).every((other) => serviceOptions[other].contradicts?.includes(key) !== true);

@@ -148,6 +148,19 @@ export function wholeRequest(name: string, { stored, current }: LoadedService, d
   return changeRequest(name, current, wanted, hasPrograms ? [...new Set([...programKeys, ...keys])] : keys);
 }
 
+/** A deleted line must not make a job run continuously, or a command run as root. @throws SystoleError `refused` */
+export function needNoHarmfulOmission(name: string, { stored }: LoadedService, definition: Definition): void {
+  for (const key of keysOf(stored).filter(
+    (one) => definition[one] === undefined && meetsRequirement(definition, one),
+  )) {
+    const { ifOmitted } = serviceOptions[key];
+    if (ifOmitted !== undefined)
+      throw refused(
+        `without "${key}", ${name} would ${ifOmitted}. If you want that, first run: ${sh`systole service set ${name} --unset ${flagOf(key)}`}`,
+      );
+  }
+}
+
 /** In a service that has both, `--unit` alone keeps the commands, and `--command` alone keeps the units. */
 function replacedPrograms(current: Definition, given: Definition): readonly Program[] {
   const [key, other] = (['units', 'commands', 'compose'] as const).filter((one) => given[one] !== undefined);

@@ -16,6 +16,7 @@ import {
 import type { Program } from '@systole/diagnostics/findings/programs';
 import { defined } from '@systole/kernel';
 import type { Defaults } from './defaults.ts';
+import { withNamedMounts } from './named-mounts.ts';
 import { type Part, type Values, valuesOf } from './effects.ts';
 import { type Layout, metaOf } from './layout.ts';
 import type { Definition } from './options.ts';
@@ -119,7 +120,7 @@ function serverOf(definition: Definition, { id, mounts }: Server, part: Part): P
     },
     meta: {
       ...(kind === 'unit' && !stateless && !isJob && { 'prevent-external-start': 'true' }),
-      'data-mounts': mounts,
+      'data-mounts': withNamedMounts(mounts, definition),
     },
   };
   return primitive(id, program && agentOf(program, isJob), monitor, own, valuesOf(definition, part));

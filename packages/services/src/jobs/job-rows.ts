@@ -3,6 +3,7 @@ import type { JobProblem, JobRow, ResourceRow } from '@systole/api';
 import { type Cib, type Job, type JobRecord, jobRecordOf, type JobRun, jobsOf, resourceIdOf } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import { isMeantToRun } from '@systole/pe/services';
+import { isDelayed } from './delay.ts';
 import { isRepeatDue } from './next-step.ts';
 import { emptyRecord, lastEndedRun, openRun } from './records.ts';
 
@@ -42,10 +43,10 @@ function problemOf(job: Job, record: JobRecord, now: number, obstacle: string): 
 }
 
 /** `now` is Unix time in milliseconds. A job that the operator has stopped has no problem. */
-export const jobRows = ({ configuration, status }: Cib, rows: readonly ResourceRow[], now: number): readonly JobRow[] =>
-  jobsOf(configuration).map((job) => {
+export const jobRows = (cib: Cib, rows: readonly ResourceRow[], now: number): readonly JobRow[] =>
+  jobsOf(cib.configuration).map((job) => {
     const { name, service, resource, schedule: configured } = job;
-    const record = jobRecordOf(status, resource) ?? emptyRecord;
+    const record = jobRecordOf(cib.status, resource) ?? emptyRecord;
     const { schedule = configured, timeZone, next, lastSuccessAt, requestedBy, runs } = record;
     const row = rows.find(({ id }) => resourceIdOf(id) === resource);
     const [node] = row?.role === 'Started' ? row.nodes : [];
@@ -56,13 +57,17 @@ export const jobRows = ({ configuration, status }: Cib, rows: readonly ResourceR
         : node === undefined
           ? ', because the job is not active on any node'
           : '';
-    const problem = state === 'stopped' ? undefined : problemOf(job, record, now / 1000, obstacle);
+    // A run that waits for a procedure is not late.
+    const problem =
+      state === 'stopped'
+        ? undefined
+        : problemOf(job, record, isDelayed(cib, job, node, now) ? -Infinity : now / 1000, obstacle);
     return {
       name,
       service,
       resource,
       state,
       ...defined({ node, schedule, timeZone, next, lastSuccessAt, requestedBy, problem }),
-      runs: runs.map(({ boot: _boot, ...run }) => run),
+      runs: runs.map(({ boot: _boot, output: _output, ...run }) => run),
     };
   });

@@ -13,7 +13,7 @@ export interface JobFacts {
   readonly holders: readonly string[];
   /** The node is not a member, and the cluster knows that the job is not running there. */
   readonly isGone: (node: string) => boolean;
-  /** The job is managed and meant to run, and no other partition could claim it too. This is expensive. */
+  /** The job is managed and meant to run, no procedure is about to interrupt it, and no other partition could claim it too. This is expensive. */
   readonly mayStart: () => boolean;
 }
 
@@ -26,6 +26,8 @@ export type Step =
   | { readonly type: 'follow'; readonly run: JobRun }
   /** The node of the run cannot report it any more. */
   | { readonly type: 'lose'; readonly run: JobRun }
+  /** Delete the stored output, which may contain secrets. */
+  | { readonly type: 'redact' }
   /** Find the first due time after this one. */
   | { readonly type: 'plan'; readonly after: number }
   /** The record has no due time, which may be the result of an error. Look again for one after this time. */
@@ -70,6 +72,7 @@ export function nextStep(job: Job | undefined, stored: JobRecord | undefined, fa
   const isHolder = holders[0] === self;
   if (!isHolder && !(isDc && holders.length === 0)) return undefined;
   if (run !== undefined) return facts.isGone(run.node) ? { type: 'lose', run } : undefined;
+  if (record.runs.some(({ output }) => output !== undefined)) return { type: 'redact' };
   if (job.schedule === undefined) {
     if (!isHolder) return undefined;
     return { type: record.requestedBy !== undefined && facts.mayStart() ? 'trigger' : 'watch' };

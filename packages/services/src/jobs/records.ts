@@ -5,7 +5,7 @@ import { defined } from '@systole/kernel';
 /** The runs that are kept for each job. */
 export const runsMax = 10;
 
-export type Ending = Required<Pick<JobRun, 'result' | 'endedAt'>> & Pick<JobRun, 'cause' | 'output'>;
+export type Ending = Required<Pick<JobRun, 'result' | 'endedAt'>> & Pick<JobRun, 'cause'>;
 export type Plan = Pick<JobRecord, 'schedule' | 'timeZone' | 'plannedAt' | 'next'>;
 
 export const emptyRecord: JobRecord = { runs: [] };
@@ -42,20 +42,21 @@ export function withoutClaim({ runs: [run, ...runs], ...record }: JobRecord): Jo
   return { ...record, ...defined({ next, requestedBy: run?.user }), runs };
 }
 
-/** A successful run keeps its output only until the next one ends, because every member stores the records with each change. */
 export function withEnding({ runs: [open, ...earlier], ...record }: JobRecord, ending: Ending): JobRecord {
   if (open === undefined) return { ...record, runs: [] };
   const { boot: _boot, ...run } = open;
-  const shortened = earlier.map((one) => {
-    const { output: _output, ...rest } = one;
-    return one.result === 'succeeded' ? rest : one;
-  });
   return {
     ...record,
     ...(ending.result === 'succeeded' && { lastSuccessAt: ending.endedAt }),
-    runs: [{ ...run, ...ending }, ...shortened].slice(0, runsMax),
+    runs: [{ ...run, ...ending }, ...earlier].slice(0, runsMax),
   };
 }
+
+/** Only for feature set 16. */
+export const withoutOutput = (record: JobRecord): JobRecord => ({
+  ...record,
+  runs: record.runs.map(({ output: _output, ...run }) => run),
+});
 
 /** Returns `record` itself if there is no failure to dismiss. */
 export function withDismissal(record: JobRecord): JobRecord {

@@ -12,6 +12,7 @@ import {
   withClaim,
   withEnding,
   withoutClaim,
+  withoutOutput,
   withoutRequest,
   withPlan,
 } from './records.ts';
@@ -110,6 +111,10 @@ class Tending {
     yield* this.#commit(withPlan(this.#record, plan));
   }
 
+  *redact(): Steps {
+    yield* this.#commit(withoutOutput(this.#record));
+  }
+
   *recheck(after: number): Steps {
     const plan = yield* this.#plan(after);
     if (plan.next !== undefined) yield* this.#commit(withPlan(this.#record, plan));
@@ -190,6 +195,8 @@ export function* tend(host: JobHost, resource: string, mayWatch = true): Steps {
       return yield* tending.end({ result: 'interrupted', endedAt: seen.now, cause: `${step.run.node} went down` });
     case 'plan':
       return yield* tending.plan(step.after);
+    case 'redact':
+      return yield* tending.redact();
     case 'recheck':
       return yield* tending.recheck(step.after);
     case 'start': {

@@ -68,7 +68,11 @@ export const rolling = (plan: RollPlan): ServiceAction => ({
   timeoutMs: instanceTimeoutMs(plan),
   decide: (round) => {
     const { roll } = round.memory;
-    if (roll?.request !== undefined) return new RollWatcher(plan, round, roll, roll.request).decide();
+    if (roll?.request !== undefined) {
+      // The request expires, and the driver may have held it back for the run of a job.
+      const request = roll.request.attempts === 0 ? { ...roll.request, at: round.present.now } : roll.request;
+      return new RollWatcher(plan, round, roll, request).decide();
+    }
     const decision = prepare(round, plan);
     return decision !== undefined && 'isDone' in decision ? { ...decision, isDone: false } : decision;
   },

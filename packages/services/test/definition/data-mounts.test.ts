@@ -52,3 +52,26 @@ test('only another declaration removes the record', () => {
   };
   expect(['--shared-data', '--unit other', '--no-data'].map(set)).toEqual([['/a'], ['/a'], []]);
 });
+
+test('--data-mount names a mount that the search has missed, until the option is removed', () => {
+  const { configuration, mounts } = add('--shared-data --data-mount /mnt/backup', mounted('/a'));
+  expect(mounts).toEqual(['/a:/mnt/backup']);
+  const set = (options: string): readonly string[] => {
+    const request = change(configuration, `wiki ${options}`);
+    return mountsIn(withChangedService(configuration, request, surveyed(request, nodesWith([empty]))));
+  };
+  expect(['--data-mount /b', '--unset data-mount', '--no-data'].map(set)).toEqual([['/a:/b'], ['/a'], []]);
+});
+
+test('a service with files on a system disk is stateless only if it declares that it needs none', () => {
+  expect(add('--stateless', onRoot).problems).toEqual([expect.stringContaining('every node would use its own files')]);
+  expect([add('--stateless --no-data', onRoot).problems, add('--stateless', empty).problems]).toEqual([[], []]);
+});
+
+test('a persistent timer that could move is refused, with the options of the job that replaces it', () => {
+  const found = { persistentTimers: [{ timer: 'wiki.timer', service: 'wiki.service', schedules: ['*-*-* 03:00:00'] }] };
+  expect(add('--no-data', found).problems).toEqual([
+    expect.stringContaining("--unit wiki.service --schedule '*-*-* 03:00:00'"),
+  ]);
+  expect(add('--local-data --data-from n1', found).problems).toEqual([]);
+});

@@ -1,13 +1,12 @@
 /** The definition of a job and of `--with`, and what is reported about runs. */
 import type { ResourceRow } from '@systole/api';
-import { emptyCib, emptyConfiguration, type JobRecord, jobsOf, recoveryClass, secretVariables } from '@systole/cib';
+import { emptyCib, emptyConfiguration, type JobRecord, jobsOf, recoveryClass } from '@systole/cib';
 import { jobFindings } from '@systole/diagnostics/findings/jobs';
 import { expect, test } from 'vitest';
 import { configured } from '../../../cli/test/support.ts';
 import { stagesOf } from '../../src/definition/change-plan.ts';
 import { needNoDependents } from '../../src/definition/removal.ts';
 import { jobRows, lateAfterS } from '../../src/jobs/job-rows.ts';
-import { storedOutput, tailBytes } from '../../src/jobs/output.ts';
 import { withDismissal, withEnding } from '../../src/jobs/records.ts';
 import { requestRun } from '../../src/jobs/request-run.ts';
 import { added, change, service, surveyed } from '../definition/support.ts';
@@ -18,7 +17,7 @@ const web = added(service('web --unit nginx --ip 10.0.0.9 --stateless')).configu
 
 test('a job follows the primary, and cannot move it', () => {
   expect(backup.text).toMatch(/ocf:systole:job params command=dump schedule="?03:00/);
-  expect(backup.text).toContain('data-storage=none');
+  expect(backup.text).not.toContain('data-storage');
   expect(backup.configuration.constraints).toMatchObject([
     { dependent: 'backup', primary: 'db', primaryRole: 'Promoted', influence: false },
     { first: 'db', firstAction: 'promote', symmetrical: false },
@@ -63,21 +62,20 @@ test('a timer unit is a job without a schedule of ours', () => {
 });
 
 const running: JobRecord = { next: 1000, runs: [{ id: 'a', node: 'n1', trigger: 'schedule', startedAt: 100 }] };
-const failed = withEnding(running, { result: 'failed', endedAt: 101, cause: 'exit code 2', output: 'a\ndisk full' });
+const failed = withEnding(running, { result: 'failed', endedAt: 101, cause: 'exit code 2' });
 
 function stateWith(record: JobRecord, now: number, more: Partial<ResourceRow> = {}) {
   const status = { ...emptyCib.status, jobs: { 'backup-server': record } };
   const cib = { ...emptyCib, configuration: backup.configuration, status };
   const row = { id: 'backup-server', role: 'Started', nodes: ['n1'], managed: true, flags: [], ...more } as ResourceRow;
   const jobs = jobRows(cib, [row], now * 1000);
-  return { findings: jobFindings({ jobs }), request: () => requestRun(cib, jobs, 'backup', 'ann') };
+  return { jobs, findings: jobFindings({ jobs }), request: () => requestRun(cib, jobs, 'backup', 'ann') };
 }
 
 test('a failed run is reported until another succeeds, a cleanup dismisses it, or the job is stopped', () => {
   const finding = {
     code: 'job.failed',
     text: 'job backup: the last run failed on n1: exit code 2',
-    cause: 'disk full',
   };
   expect(stateWith(failed, 500).findings).toMatchObject([finding]);
   const again = { ...failed, runs: [...running.runs, ...failed.runs] };
@@ -119,10 +117,7 @@ test('a run is requested only if it can begin', () => {
   expect(stateWith(failed, 500, { managed: false }).request).toThrow('in maintenance');
 });
 
-test('the stored output is short, and has no secrets and no partial first line', () => {
-  const secrets = secretVariables({ DB_PASSWORD: 'hunter2000' }, '');
-  expect(storedOutput('login hunter2000\n\npostgres://u:other@db/x\n', secrets)).not.toMatch(/hunter|other/);
-  expect(storedOutput(`ter2000${'x'.repeat(tailBytes)}\nlast\n`, secrets)).toBe('last');
-  expect(storedOutput('\u001B[1mpassword\u001B[0m: unknown-one\n', [])).toMatch(/^password: \*+$/);
-  expect(storedOutput('line\n'.repeat(50), [])?.split('\n')).toHaveLength(10);
+test('the status has no output of a run, even if its record has', () => {
+  const runs = failed.runs.map((run) => ({ ...run, output: 'password' }));
+  expect(JSON.stringify(stateWith({ ...failed, runs }, 500))).not.toContain('password');
 });

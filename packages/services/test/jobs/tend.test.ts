@@ -83,6 +83,11 @@ test('a schedule that cannot be planned is stored without a due time, so that it
   ]);
 });
 
+test('output that is stored in a record is deleted', () => {
+  const ended = withEnding(claimed, { result: 'failed', endedAt: 1001 });
+  expect(tended({ ...ended, runs: ended.runs.map((run) => ({ ...run, output: 'password' })) }).record).toEqual(ended);
+});
+
 const otherClaim = { ...emptyCib.status, jobs: { [resource]: { runs: [{ ...claim, id: 'other' }] } } };
 
 test.for<[string, Case]>([

@@ -37,7 +37,7 @@ export function additionRequest(
     ...(service?.hasFiles === true && { files: [`/etc/${name}`] }),
     ...(service?.dataNode !== undefined && { 'local-data': true, 'data-from': machineName(service.dataNode) }),
     ...(name === volumeIds.name && fastFailoverMs !== undefined && { 'fast-failover': formatDuration(fastFailoverMs) }),
-    ...(name === jobIds.name && job !== undefined && { schedule: `*:*:0/${jobPeriodS}` }),
+    ...(name === jobIds.name && job !== undefined && { schedule: `*:*:0/${jobPeriodS}`, 'no-data': true }),
     ...(name === jobIds.name && job === 'repeats' && { 'repeat-interrupted': true }),
     ...defined({ check: warmUpMs === undefined ? undefined : `http://localhost:${servicePort}/warm-up/${warmUpMs}` }),
   });

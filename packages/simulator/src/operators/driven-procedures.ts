@@ -1,6 +1,7 @@
 /** Each daemon's part of the driven procedures, as `procedure-driver.ts` in `daemon` plays it. */
 import type { ServiceSurveyRequest } from '@systole/api';
-import { diff, procedureOfRun, proceduresIn, withQuorum } from '@systole/cib';
+import { applyChange, diff, procedureOfRun, proceduresIn, withQuorum } from '@systole/cib';
+import { interruptedRuns } from '@systole/diagnostics/outcome/interrupted-runs';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { defined } from '@systole/kernel';
 import { isDriven } from '@systole/procedures/driven-record';
@@ -62,6 +63,13 @@ export class DrivenProcedures {
           if (!(yield* new Terminal(this.#parts, machine.id).request(`cleanup ${target.resource}`, cleanUp))) return {};
         }
         return { isCleaned: true };
+      case 'forecast': {
+        const cib = daemons.of(machine.id)?.daemon.node?.cib;
+        const after = cib && applyChange(cib, request.change);
+        if (cib === undefined || after?.ok !== true) return {};
+        const runs = interruptedRuns(cib, after.value, { now: machine.wall(), timeZone: 'UTC' });
+        return { interrupted: runs.map(({ id }) => id) };
+      }
       case 'settle':
         return { settled: settled(request.cib, { now: machine.wall(), timeZone: 'UTC' }) };
     }

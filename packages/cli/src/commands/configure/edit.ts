@@ -22,13 +22,6 @@ export async function statement(context: Context, words: readonly string[]): Pro
   if (!isCollecting(context)) await commitSession(context, maskedCommand(['configure', ...words]));
 }
 
-/** In a session, the file only changes the draft, which the operator still has to commit. */
-export async function applyFile(context: Context, args: readonly string[]): Promise<void> {
-  if (isCollecting(context))
-    return await statement(context, ['load', 'push', ...args.filter((one) => one !== '--prune')]);
-  await (await import('../apply.ts')).apply(context, args);
-}
-
 /**
  * `systole configure` without a subcommand: opens the interactive shell at that level, or runs a script from standard
  * input or `--file`.

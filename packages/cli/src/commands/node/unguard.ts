@@ -11,7 +11,7 @@ export async function unguard(context: Context, args: readonly string[]): Promis
   if (['active', 'activating'].includes(await systemctlOutput(programMs, 'is-active', 'systoled.service')))
     throw new SystoleError(
       'refused',
-      'the daemon is running and would guard the units again. Run "systole node maintenance" instead, or, without quorum, run "systole cluster stop" first',
+      'the daemon is running and would guard the units again. Run "systole resource maintenance NAME" instead, or, without quorum, run "systole cluster stop" first',
     );
   const guarded = await guardedUnits();
   const units = args.length === 0 ? guarded : [...new Set(args.map(unitName))];

@@ -60,14 +60,14 @@ async function collect(context: Context, write: (file: string, text: string) => 
     [
       'status.txt',
       async () =>
-        renderStatus(await context.client.status(), {
+        renderStatus(await context.client.getStatus({ output: false }), {
           hasColours: false,
           showsInactive: true,
           showsFailures: true,
           now: Date.now(),
         }),
     ],
-    ['status.json', async () => JSON.stringify(await context.client.status(), null, 1)],
+    ['status.json', async () => JSON.stringify(await context.client.getStatus({ output: false }), null, 1)],
     ['cib.xml', async () => exportCib(shareableCib(await liveCib(context)))],
     ['configuration.crm', async () => printConfiguration(shareableCib(await context.client.cib()).configuration)],
     [

@@ -2,14 +2,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { JobRow } from '@systole/api';
 import type { JobRun } from '@systole/cib';
-import { epoch, formatDuration, indented, printable, sh, SystoleError } from '@systole/kernel';
+import { epoch, formatDuration, printable, sh, SystoleError } from '@systole/kernel';
 import { formatDate } from '@systole/kernel/format-date';
 import { describeRun } from '@systole/services/jobs/job-rows';
-import { lastEndedRun } from '@systole/services/jobs/records';
 import { requestRun } from '@systole/services/jobs/request-run';
 import { clusterTimeZone } from '../../host/time-zone.ts';
 import type { Context } from '../../shell/context.ts';
-import { announce } from './report.ts';
+import { announce, markLog } from './report.ts';
 
 type Rows = readonly (readonly string[])[];
 
@@ -17,9 +16,6 @@ const pollMs = 1000;
 
 const timeIn = ({ timeZone = clusterTimeZone() }: JobRow, seconds: number): string =>
   formatDate('%F %T', epoch(seconds * 1000), timeZone);
-
-const outputOf = (run: JobRun | undefined): readonly string[] =>
-  run?.output?.split('\n').map((line) => printable(line)) ?? [];
 
 function describeRunFully(job: JobRow, run: JobRun): string {
   const { startedAt, endedAt, trigger, due, user } = run;
@@ -46,10 +42,7 @@ function describeNext(job: JobRow): string {
 export const jobLines = (job: JobRow): Rows => [
   ...(job.name === job.service ? [] : [['job', job.name]]),
   ['next run', describeNext(job)],
-  ...job.runs.flatMap((run) => [
-    ['run', describeRunFully(job, run)],
-    ...(run === lastEndedRun(job) ? outputOf(run).map((line) => ['  output', line]) : []),
-  ]),
+  ...job.runs.map((run) => ['run', describeRunFully(job, run)]),
 ];
 
 /** The first run that is newer than those of `before`. */
@@ -63,6 +56,8 @@ export async function run(context: Context, name: string, onRequested?: () => vo
     const { node } = requestRun(cib, jobs, name, '').job;
     return context.answer({ service: name, node }, `${name} would run now on ${node}. Its schedule is not changed.`);
   }
+  const planned = (await context.client.status()).jobs?.find(({ service }) => service === name);
+  const newLog = await markLog(context.client, name, planned?.node ?? '');
   const before = await context.client.runJob({ name });
   onRequested?.();
   announce(context, `Running ${name} on ${before.node}. If you press Ctrl-C, the run continues.`);
@@ -74,7 +69,7 @@ export async function run(context: Context, name: string, onRequested?: () => vo
     if (own === undefined && job.state !== 'enabled')
       throw new SystoleError('failed', `${name} is stopped or in maintenance; the run begins when that ends`);
     if (own?.result === undefined) continue;
-    const text = `${name} ${printable(describeRun(own))}${indented(outputOf(own))}`;
+    const text = `${name} ${printable(describeRun(own))}${await newLog()}`;
     if (own.result === 'succeeded') return context.answer({ service: name, run: own }, text);
     throw new SystoleError('failed', `${text}\nFor its whole output: ${sh`systole service logs ${name}`}`, {
       details: { run: own },

@@ -2,6 +2,7 @@
 import { formatBytes, printable, sh } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { declaredStorage } from '@systole/services/definition/effects';
+import { fits } from '@systole/services/definition/options';
 import type { Surveys } from '@systole/services/definition/preflight';
 import type { ServiceRequest } from '@systole/services/definition/request';
 import { isAnonymousVolume } from '@systole/services/state/service-data';
@@ -51,20 +52,23 @@ export async function withDataChoice(
       : `${name} keeps data in ${directories.join(', ')}, and possibly elsewhere.`,
   );
   const replication = printable(replicationOptions(directories));
+  const choices = declarations.filter(([option]) => fits(definition, option));
+  const mayReplicate = fits(definition, 'data');
   const refusal = refused(
     `${name} was not added: specify where it keeps its data. ${found} Choose one of these options:` +
-      `\n  ${replication}${listOf([
-        ['', 'it is replicated between two nodes'],
-        ...declarations.map(([option, meaning]) => [`--${option}`, meaning] as const),
-      ])}`,
+      (mayReplicate ? `\n  ${replication}${listOf([['', 'it is replicated between two nodes']])}` : '') +
+      listOf(choices.map(([option, meaning]) => [`--${option}`, meaning])),
     { directories },
   );
   if (!terminal.isInteractive || options.isForced || options.isDryRun) throw refusal;
-  const canReplicate = directories.length > 0 && !directories.some(isAnonymousVolume);
+  const canReplicate = mayReplicate && directories.length > 0 && !directories.some(isAnonymousVolume);
   const disk = canReplicate ? await spareDisk(context, name) : undefined;
   const answers: (readonly [string, string])[] = [
-    ['cancel', `change nothing. To replicate the data, repeat the command with ${replication}`],
-    ...declarations,
+    [
+      'cancel',
+      `change nothing${mayReplicate ? `. To replicate the data, repeat the command with ${replication}` : ''}`,
+    ],
+    ...choices,
   ];
   if (disk !== undefined)
     answers.push([
@@ -77,7 +81,7 @@ export async function withDataChoice(
   );
   if (answer === 'replicate' && disk !== undefined)
     return { ...request, storage: { directories, disks: [{ path: disk.path }] } };
-  const [flag] = declarations.find(([option]) => option === answer) ?? [];
+  const [flag] = choices.find(([option]) => option === answer) ?? [];
   if (flag === undefined) throw refusal;
   return { ...request, definition: { ...definition, [flag]: true }, named: new Set([...named, flag]) };
 }

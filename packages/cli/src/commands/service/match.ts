@@ -3,8 +3,13 @@ import { type Configuration, servicesOfConfiguration } from '@systole/cib';
 import { needNoLostChange, type SeenService, seenIn, settingsOf } from '@systole/services/definition/concurrent-edit';
 import { type Difference, differences } from '@systole/services/definition/differences';
 import { type Definition, keysOf, serviceOptions, withOptions } from '@systole/services/definition/options';
-import { newRequest, wholeRequest } from '@systole/services/definition/request';
-import { definitionOf, loadService } from '@systole/services/definition/stored';
+import {
+  needNoHarmfulOmission,
+  newRequest,
+  type ServiceRequest,
+  wholeRequest,
+} from '@systole/services/definition/request';
+import { definitionOf, type LoadedService, loadService } from '@systole/services/definition/stored';
 import type { Context } from '../../shell/context.ts';
 import { addService } from './add.ts';
 import type { Change } from './request.ts';
@@ -16,6 +21,11 @@ export interface Match {
   readonly differences: readonly Difference[];
   /** The answer of `service add` or `service set`. */
   readonly text: string;
+}
+
+function checkedRequest(name: string, service: LoadedService, definition: Definition): ServiceRequest {
+  needNoHarmfulOmission(name, service, definition);
+  return wholeRequest(name, service, definition);
 }
 
 /**
@@ -44,7 +54,7 @@ export async function matchDefinition(
       text,
     };
   }
-  const change: Change = { name, seen, requestFor: (service) => wholeRequest(name, service, definition) };
+  const change: Change = { name, seen, requestFor: (service) => checkedRequest(name, service, definition) };
   const { facts, text } = await changeService(context, change, command);
   if (!facts.changed) return { action: 'unchanged', differences: [], text };
   const ofVolume = volumeDifferences(definitionOf(configuration, name), definition);
@@ -56,7 +66,7 @@ export function expectedMatch(configuration: Configuration, name: string, defini
   const service = servicesOfConfiguration(configuration).find((one) => one.name === name);
   if (service === undefined) return { action: 'added', differences: differences({}, definition) };
   const loaded = loadService(configuration, service);
-  const changes = differences(loaded.current, wholeRequest(name, loaded, definition).definition);
+  const changes = differences(loaded.current, checkedRequest(name, loaded, definition).definition);
   return { action: 'changed', differences: [...volumeDifferences(loaded.current, definition), ...changes] };
 }
 

@@ -1,13 +1,14 @@
 /** Has the daemons run the procedure of a `service` command, and reports its progress. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { maskArguments } from '@systole/cib';
-import { sh, SystoleError } from '@systole/kernel';
+import { defined, sh, SystoleError } from '@systole/kernel';
 import { begin, watchOrCancel } from '@systole/procedures/driven-command';
 import type { DrivenClaim, Progress } from '@systole/procedures/driven-record';
 import type { Step } from '@systole/procedures/driven-steps';
 import { kinds } from '@systole/services/steps/kinds';
 import type { ServiceMemory } from '@systole/services/steps/memory';
 import { ServiceTurn } from '@systole/services/steps/turn';
+import { callingJob } from '../../host/calling-job.ts';
 import type { Context } from '../../shell/context.ts';
 import { onInterrupt } from '../../shell/interrupt.ts';
 import { executeOn, hostOf, startRun } from '../../shell/procedure.ts';
@@ -88,7 +89,8 @@ export async function runService(
   };
   const run = startRun(context);
   const execute = async (): Promise<Progress> => {
-    await executeOn(host, begin(run, claim));
+    const caller = callingJob(await context.client.cib());
+    await executeOn(host, begin(run, { ...claim, ...defined({ caller }) }));
     return await executeOn(host, watchOrCancel(run, run.options.runId));
   };
   const result = await execute().finally(stopListening);
@@ -98,8 +100,8 @@ export async function runService(
 }
 
 /** Consecutive steps share their text, and only its first appearance is reported. A later round has described itself. */
-const isAnnounced = (steps: readonly Step[], text: string, { round = 0 }: Progress): boolean =>
-  round > 0 || steps.some((step) => step.isAnnounced === true && step.text === text);
+const isAnnounced = (steps: readonly Step[], text: string, { round = 0, awaited }: Progress): boolean =>
+  round > 0 || awaited !== undefined || steps.some((step) => step.isAnnounced === true && step.text === text);
 
 /** Prints the steps even without a terminal, so that the log of a pipeline shows them. A rollback is announced once. */
 export function announcing(context: Context): NonNullable<Watcher['progress']> {

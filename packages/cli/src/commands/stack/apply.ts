@@ -7,7 +7,7 @@ import type { Context } from '../../shell/context.ts';
 import { exitStatus, expectedFailure } from '../../shell/failure.ts';
 import { onInterrupt } from '../../shell/interrupt.ts';
 import { refusal } from '../../shell/working-copy.ts';
-import { needPrune } from '../prune.ts';
+import { needPrune } from './prune.ts';
 import { readStack } from './file.ts';
 import { type Plan, planStack, type Step } from './plan.ts';
 import { runningServices } from './running.ts';

@@ -4,7 +4,7 @@ import { seenIn } from '@systole/services/definition/concurrent-edit';
 import { expect, test, vi } from 'vitest';
 import { added, service } from '../../../../services/test/definition/support.ts';
 import { cluster, factsOf, fence } from '../../../../status/test/resilience-support.ts';
-import { matchDefinition } from '../../../src/commands/service/match.ts';
+import { expectedMatch, matchDefinition } from '../../../src/commands/service/match.ts';
 import { Context } from '../../../src/shell/context.ts';
 import { readOptions } from '../../../src/shell/options.ts';
 import { quietTerminal } from '../../support.ts';
@@ -44,4 +44,13 @@ test('it neither adds a service that was removed since the preview, nor replaces
   const [removed, created] = [contextWith(empty.configuration, empty.configuration), contextWith(before, before)];
   await expect(matchDefinition(removed, 'shop', wanted, 'apply', seenIn(before, 'shop'))).rejects.toThrow('removed');
   await expect(matchDefinition(created, 'shop', wanted, 'apply', {})).rejects.toThrow('has added shop');
+});
+
+test.for([
+  [{ commands: ['pay'], schedule: 'daily' }, 'without "user", pay would run as root'],
+  [{ commands: ['pay'], user: 'clerk' }, 'without "schedule", pay would start immediately'],
+] as const)('a definition that omits a protective option is refused: %j', ([definition, refusal]) => {
+  const { configuration } = added(service('pay --command pay --user clerk --schedule daily --no-data'));
+  expect(() => expectedMatch(configuration, 'pay', definition)).toThrow(refusal);
+  expect(expectedMatch(configuration, 'pay', { units: ['pay.service'], schedule: 'daily' }).action).toBe('changed');
 });

@@ -237,7 +237,8 @@ async function report({ node, events, now, metrics }: CollectorParts): Promise<R
     'controller.json': JSON.stringify({ ...node.controller.state }, null, 1),
     'metrics.txt': figures,
     'system.txt': [...facts, addresses, routes, uptime].join('\n'),
-    'log.jsonl': log,
+    // The field with what a failed operation has printed.
+    'log.jsonl': log.replaceAll(/,"output":"(?:[^"\\]|\\.)*"/g, ''),
   };
 }
 

@@ -90,7 +90,9 @@ export class ServiceReloader {
     const { self, cib, present } = this.#parts;
     const { servers } = serviceNamed(cib().configuration, name);
     const all = unitServices(cib(), self, present());
-    const services = servers.flatMap((id) => all.filter((one) => one.id === id && one.unit !== undefined));
+    const services = servers.flatMap((id) =>
+      all.filter((one) => one.id === id && one.unit !== undefined && !one.isJob),
+    );
     const names = services.flatMap(({ unit }) => unit ?? []);
     const facts = await queryUnits(names, inspectionMs);
     if (facts.size === 0 && names.length > 0) throw new Error('systemd did not respond');

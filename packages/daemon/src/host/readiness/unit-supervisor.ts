@@ -4,11 +4,11 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { UnitHazard } from '@systole/api';
-import { type Cib, type ResourceHistory, resourceIdOf } from '@systole/cib';
-import { mayRun, nodeState, transientAttributes } from '@systole/crm';
+import { type Cib, type ResourceHistory } from '@systole/cib';
+import { nodeState, transientAttributes } from '@systole/crm';
 import { type UnitService, unitServices } from '@systole/diagnostics/findings/service-units';
 import { type Units, withParts } from '@systole/diagnostics/findings/unit-facts';
-import { guardedWith, unitHazards } from '@systole/diagnostics/findings/unit-hazards';
+import { unitHazards } from '@systole/diagnostics/findings/unit-hazards';
 import type { Logger } from '@systole/linux/system/log';
 import type { StraySuspected } from '@systole/lrm';
 import { programMs, reloadMs } from '@systole/machine/system/systemctl';
@@ -16,9 +16,10 @@ import { prepareUnits } from '@systole/machine/units/prepared-units';
 import { canGuard, GuardDropIns, type Presence, updateLocks } from '@systole/machine/units/start-guards';
 import { healthCheckProblem, type RunCommand } from '@systole/machine/units/unit-health-check';
 import { UnitWatch } from '@systole/machine/units/units';
-import { type AgentPlaces, executionStatus } from '@systole/ra';
+import type { AgentPlaces } from '@systole/ra';
 import type { StatusSources } from '@systole/status/status-sources';
 import { invocationOf, StrayWatch } from './stray-copies.ts';
+import { guardedServices, presencesOn, wantedGuards } from './wanted-guards.ts';
 
 export const daemonUnit = 'systoled.service';
 
@@ -80,7 +81,8 @@ export class UnitSupervisor {
     const hasNewSettings = this.#readSettings();
     const history = nodeState(this.#cib, this.#parts.sources.node.self)?.history;
     if (hasNewSettings) void this.#look();
-    else if (history !== this.#history && this.#services.some(isGuarded)) this.#attempt(() => this.#lock());
+    else if (history !== this.#history && this.#services.some(({ preventsExternalStart }) => preventsExternalStart))
+      this.#attempt(() => this.#lock());
     this.#history = history;
   }
 
@@ -166,8 +168,10 @@ export class UnitSupervisor {
       await this.#reading;
       if (services.length > 0) await this.#read();
       this.#lock();
-      const presences = this.#presences();
-      const stopped = this.#services.filter(({ id, isReleased }) => !isReleased && presences.get(id) === 'stopped');
+      const presences = presencesOn(this.#cib, this.#parts.sources.node.self);
+      const stopped = this.#services.filter(
+        ({ id, isReleased, isJob }) => !isReleased && !isJob && presences.get(id) === 'stopped',
+      );
       this.#strays.update(stopped, this.#units, this.#parts.sources.now());
       const guarded = this.#guarded();
       if (guarded !== undefined) await this.#dropIns.update([...guarded.keys()]);
@@ -204,23 +208,13 @@ export class UnitSupervisor {
     if (guarded !== undefined) updateLocks(guarded, triggersOf);
   }
 
-  #presences(): ReadonlyMap<string, Presence> {
-    const history = nodeState(this.#cib, this.#parts.sources.node.self)?.history ?? [];
-    const byResource = Map.groupBy(history, ({ id }) => resourceIdOf(id));
-    return new Map([...byResource].map(([id, entries]) => [id, combined(entries.map(presenceIn))]));
-  }
-
   /** Undefined until the units and their parts are known, so that the locks from the boot stay until then. */
   #guarded(): ReadonlyMap<string, Presence> | undefined {
-    const guarded = new Map<string, Presence>();
-    const services = this.#services.filter(isGuarded);
-    const presences = services.length === 0 ? undefined : this.#presences();
-    for (const { id, unit = '' } of services) {
-      if (!this.#asked.includes(unit)) return undefined;
-      for (const name of guardedWith(unit, this.#services, this.#units))
-        guarded.set(name, combined([presences?.get(id) ?? 'unknown', guarded.get(name) ?? 'stopped']));
-    }
-    return guarded;
+    const { self } = this.#parts.sources.node;
+    const isKnown = guardedServices(this.#cib, self, this.#services).every(({ unit = '' }) =>
+      this.#asked.includes(unit),
+    );
+    return isKnown ? wantedGuards(this.#cib, self, this.#services, this.#units) : undefined;
   }
 
   /** A check that cannot run says nothing about the service, and the active node reports it. */
@@ -246,18 +240,5 @@ export class UnitSupervisor {
   }
 }
 
-const isGuarded = ({ unit, preventsExternalStart, isReleased }: UnitService): boolean =>
-  unit !== undefined && preventsExternalStart && !isReleased;
-
 const maintenanceAttribute = (cib: Cib, node: string): string | undefined =>
   transientAttributes(nodeState(cib, node)).get('maintenance');
-
-function presenceIn(entry: ResourceHistory): Presence {
-  const once = entry.operations.filter(({ intervalMs }) => intervalMs === 0);
-  if (once.length === 0 || once.some(({ status }) => status === executionStatus.pending)) return 'unknown';
-  return mayRun(entry) ? 'running' : 'stopped';
-}
-
-/** Several instances or resources may share a unit. */
-const combined = (presences: readonly Presence[]): Presence =>
-  (['running', 'unknown'] as const).find((one) => presences.includes(one)) ?? 'stopped';

@@ -11,7 +11,6 @@ import {
   checkAccess,
   hasWritePermission,
   type Cib,
-  type JobRun,
   clusterStopAttribute,
   isAclEnabled,
   maskCommandLine,
@@ -39,7 +38,10 @@ export class CallerAccess {
   readonly #backend: Backend;
   #judged: { readonly cib: Cib; readonly readsAll: boolean } | undefined;
 
-  constructor(backend: Backend, caller: Caller) {
+  readonly #mayQuote: boolean;
+
+  constructor(backend: Backend, caller: Caller, mayQuote = true) {
+    this.#mayQuote = mayQuote;
     this.#backend = backend;
     this.caller = caller;
   }
@@ -61,6 +63,16 @@ export class CallerAccess {
   /** Whether the caller may change the whole CIB, and therefore see all its secrets. */
   get writesAll(): boolean {
     return this.whyNot({ type: 'all', right: 'write', what: 'write all' }) === undefined;
+  }
+
+  /** Whether the caller may see what a failed operation has printed. The rule is that for logs. */
+  get readsOutput(): boolean {
+    return this.#mayQuote && this.writesAll;
+  }
+
+  /** The same caller, in a read-only session or for a report that will be shared. */
+  withoutOutput(): CallerAccess {
+    return new CallerAccess(this.#backend, this.caller, false);
   }
 
   /** Whether the caller's roles have any write permission. */
@@ -142,11 +154,11 @@ export class CallerAccess {
 
   /** Like `status()`, but may wait briefly under load. Concurrent callers who may read everything receive the same object. */
   async currentStatus(): Promise<StatusReport> {
-    if (!this.readsAll) await this.#backend.status.ready();
+    if (!this.readsOutput) await this.#backend.status.ready();
     else {
       const report = await this.#backend.status.current();
       // The permissions may have changed during the wait.
-      if (this.readsAll) return report;
+      if (this.readsOutput) return report;
     }
     return this.status();
   }
@@ -154,7 +166,7 @@ export class CallerAccess {
   /** The status, restricted to the nodes and resources that the caller may read. */
   status(): StatusReport {
     const { cib } = this.#backend.node;
-    if (this.readsAll) return this.#backend.status.report();
+    if (this.readsAll) return this.#backend.status.report({ hasOutput: this.readsOutput });
     const { resources, nodes, services } = visibleNames(cib, this.caller);
     const isKnown = (id: string): boolean => resources.has(resourceIdOf(id));
     const isVisible = ({ resource }: { readonly resource: string }): boolean => isKnown(resource);
@@ -176,7 +188,7 @@ export class CallerAccess {
           outdatedCopies: report.outdatedCopies?.filter(isVisible),
           versions: report.versions?.filter(({ service, node }) => isKnown(service) && nodes.has(node)),
           certificates: report.certificates?.filter(({ service, node }) => isKnown(service) && nodes.has(node)),
-          jobs: report.jobs?.filter(isVisible).map((job) => ({ ...job, runs: job.runs.map(withoutOutput) })),
+          jobs: report.jobs?.filter(isVisible),
           moving: report.moving?.filter(isVisible),
           degraded: report.degraded?.filter(isVisible),
           hotStandbys: report.hotStandbys?.filter(isKnown),
@@ -403,4 +415,3 @@ export function describeRequest(request: NodeRequest): string {
 }
 
 /** Like a log, the output of a job requires full read access. */
-const withoutOutput = ({ output: _output, ...run }: JobRun): JobRun => run;

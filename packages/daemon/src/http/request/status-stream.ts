@@ -57,7 +57,7 @@ export class StatusStream {
     const { user, groups, isPrivileged } = access.caller;
     // ACLs can be enabled while a stream is open, so users who would then be restricted never share a status with
     // privileged ones.
-    const key = isPrivileged ? '' : JSON.stringify([user, groups]);
+    const key = JSON.stringify([access.readsOutput, isPrivileged ? '' : [user, groups]]);
     const audience = this.#audiences.get(key) ?? { access, readers: new Set<Send>() };
     this.#audiences.set(key, audience);
     // Update the existing clients first, so that the new one starts from the same status. The placeholder keeps the

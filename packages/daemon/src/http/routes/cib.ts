@@ -92,6 +92,11 @@ async function submit(
     const message = `this would stop ${servicesNamed(before.status, stops) || 'another service'}; to do so anyway, add stops=accept`;
     return { ok: false, code: 'refused', message, details: { stops } };
   }
+  const [run] = forecast.value.runs ?? [];
+  if (run !== undefined && !isForced) {
+    const message = `this would interrupt ${access.readsAll ? run.text : 'the run of a job'}; to do so anyway, add stops=accept`;
+    return { ok: false, code: 'refused', message };
+  }
   const answer = await send();
   if (!answer.ok || wait === undefined) return answer;
   const request = { change: { before, after: after.value, forecast: forecast.value }, isForced };

@@ -17,8 +17,8 @@ export function clusterHandlers(backend: Backend) {
   /** Concurrent requests share a report, and therefore its JSON. */
   const serialized = new WeakMap<StatusReport, Buffer<ArrayBuffer>>();
   return {
-    getStatus: async ({ access }) => {
-      const value = await access.currentStatus();
+    getStatus: async ({ access, query }) => {
+      const value = await (query.output === 'false' ? access.withoutOutput() : access).currentStatus();
       return { ok: true, value, json: serialized.getOrInsertComputed(value, () => Buffer.from(JSON.stringify(value))) };
     },
     getMetrics: async ({ context }) => context.text(await backend.metrics()),

@@ -10,7 +10,7 @@ import {
   proceduresIn,
   withoutInput,
 } from '@systole/cib';
-import { ok, SystoleError } from '@systole/kernel';
+import { defined, ok, SystoleError } from '@systole/kernel';
 import { type DrivenClaim, isDriven, restrictedUserOf } from '@systole/procedures/driven-record';
 import { controlled } from '@systole/procedures/driven/control';
 import { kinds } from '@systole/services/steps/kinds';
@@ -73,7 +73,13 @@ function started({ node, wall }: Backend, access: CallerAccess, request: Procedu
   const { cib, self } = node;
   if ((procedureOfRun(cib.status, runId) ?? outcomeOfRun(cib.status, runId)) !== undefined) return undefined;
   const { caller, writesAll } = access;
-  const asked = { kind, node: request.node, command: maskCommandLine(request.command), input };
+  const asked = {
+    kind,
+    node: request.node,
+    command: maskCommandLine(request.command),
+    input,
+    ...defined({ caller: request.caller }),
+  };
   const claim = writesAll ? asked : restrictedClaim(cib, caller, asked, self);
   needSteps(claim, self);
   const author = {

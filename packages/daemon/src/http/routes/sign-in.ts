@@ -72,7 +72,7 @@ export function signInRoutes(app: App, backend: Backend, facts: ConsoleFacts): v
       return refuse(context, { ok: false, code: 'permission', message: groups.error });
     }
     context.set('hasSamePermissions', watchGroups(token.value, groups.value));
-    context.set('access', new CallerAccess(backend, { user, groups: groups.value, isPrivileged }));
+    context.set('access', new CallerAccess(backend, { user, groups: groups.value, isPrivileged }, token.value.mayDo));
     context.set('token', token.value);
     await next();
     const isDone = context.req.path === consoleRoutes.do && context.res.ok;
