@@ -9,13 +9,13 @@ import { tryExperiment } from './trial.ts';
 /** Experiments that have revealed a fault in the engine. */
 const revealing = [
   10, 20, 26, 31, 56, 86, 114, 241, 303, 429, 611, 644, 771, 853, 894, 929, 1030, 1099, 1396, 1556, 1725, 1813, 2004,
-  2736, 2783, 3100, 3295, 4273, 4594, 6269, 7238, 9665, 10_552,
+  2736, 2783, 3100, 3295, 4273, 4594, 6269, 7238, 9665, 10_552, 727_803_695,
 ];
 const sample = (length: number): readonly number[] => Array.from({ length }, (_, index) => 100_001 + index);
 
 test.each([
   ['experiments that once failed', revealing, generateExperiment],
-  ['experiments with a clock that once failed', [166, 229], generateTimedExperiment],
+  ['experiments with a clock that once failed', [166, 229, 727_803_695], generateTimedExperiment],
   ['a sample of experiments', sample(120), generateExperiment],
   ['a sample with health checks, maintenance, moves and retries', sample(15), generateTimedExperiment],
 ])('no law is violated in %s', (_, seeds, generate) => {

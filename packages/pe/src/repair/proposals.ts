@@ -125,8 +125,11 @@ export function asPlanned(plan: Outcomes, primitives: readonly PrimitiveInstance
 function staying(plan: Outcomes, goal: Goal, reason: Cause): Restriction | undefined {
   const { instance } = goal;
   const homes = homesOf(goal);
-  const isSentAway = inherited(plan.constraints.locationsOf, instance).some(({ scores }) =>
-    scores.some(({ node, score }) => score >= INFINITY && !homes.includes(node)),
+  // A preference for the promoted role sends nothing to a node on which the clone has no instance.
+  const mayGoTo = (node: Node, role: string | undefined): boolean =>
+    role !== 'Promoted' || seatsOf(plan, { instance, isPromoted: false }).includes(node);
+  const isSentAway = inherited(plan.constraints.locationsOf, instance).some(({ scores, role }) =>
+    scores.some(({ node, score }) => score >= INFINITY && !homes.includes(node) && mayGoTo(node, role)),
   );
   const isComplete = homes.length >= Math.max(1, seatsOf(plan, goal).length);
   if (isSentAway || !isComplete || !homes.every((node) => mayStayOn(plan, instance, node))) return undefined;
