@@ -60,6 +60,15 @@ describe.for(Object.entries(services))('%s', ([, service]) => {
     expect(operationsIn(planned, service)).toEqual(['1 stop', '2 stop', '3 stop']);
   });
 
+  test('gets its address back, because the standby of its node is rolled back', () => {
+    const standby: Command = { type: 'standby', node: 1 };
+    expect(operationsIn(refusing(service, [standby, standby, standby]), service)).toEqual([
+      '1 stop',
+      '2 stop',
+      '3 stop',
+    ]);
+  });
+
   test('needs no cleanup before another restart', () => {
     const planned = refusing(service, [restart, restart, restart]);
     expect(operationsIn(planned, service)).toEqual(['1 stop', '2 stop', '3 stop', '3 start']);

@@ -112,6 +112,7 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'node.lost': 'A node stopped responding. On a remote node: contact with all members was lost.',
   'node.readmitted': 'An operator readmitted an excluded node.',
   'node.rebooted': 'This machine rebooted without a shutdown. The message gives the cause, if it is known.',
+  'node.standbyRolledBack': 'This node ended its standby, because a program on it refused to stop.',
   'node.reset': 'This machine is being reset.',
   'node.resets': 'This node has decided to reset itself.',
   'nodes.refused': 'The configured nodes conflict with the quorum settings, or with each other.',

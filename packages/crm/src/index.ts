@@ -45,4 +45,5 @@ export { removedNodes } from './status/removed-nodes.ts';
 export { isUnguarded, persistentNodeStates } from './status/unguarded.ts';
 export { compareRanks, type Rank, rankIn } from './contract/rank.ts';
 export { runsWithoutQuorum } from './status/watchdogs.ts';
+export { hasStandingRefusal } from './status/refused-stops.ts';
 export { leasesOf } from './status/leases.ts';

@@ -77,6 +77,7 @@ import { ProbeRouter, probeRouterId } from './routing/probe-router.ts';
 import { ProcedureSupervisor, supervisorId } from './routing/procedure-supervisor.ts';
 import { QuorumGracePeriod } from './routing/quorum-grace-period.ts';
 import { RequestRouter } from './routing/request-router.ts';
+import { StandbyRollback, standbyRollbackId } from './routing/standby-rollback.ts';
 import { StartedConfigurations } from './routing/started-configurations.ts';
 import { restored } from './storage/durable-cib.ts';
 import { identicalClone, isFailureShared } from './routing/shared-failure.ts';
@@ -112,6 +113,7 @@ export class ClusterNode {
   readonly #probes: ProbeRouter;
   readonly #leases: LeaseRouter;
   readonly #brokenLinks: BrokenLinks;
+  readonly #standbyRollback: StandbyRollback;
   readonly #gate: ChangeGate;
   readonly #operations: OperationFinisher;
   readonly #supervisor: ProcedureSupervisor;
@@ -327,6 +329,7 @@ export class ClusterNode {
     this.#probes = new ProbeRouter(self, this.#crm, Math.floor(wallClock()), this.#context);
     this.#leases = new LeaseRouter(this.#crm, () => this.#leaseFacts(), this.#context);
     this.#brokenLinks = new BrokenLinks(self, this.#crm, this.#links, this.#context);
+    this.#standbyRollback = new StandbyRollback(self, this.#crm, this.#context);
     const present = () => ({ now: wallClock(), timeZone });
     this.#supervisor = new ProcedureSupervisor(self, this.#crm, present, this.#context);
     this.#gate = new ChangeGate(
@@ -591,6 +594,7 @@ export class ClusterNode {
       this.#probes.check();
       this.#leases.check();
       this.#brokenLinks.check();
+      this.#standbyRollback.check();
     } while (this.#work.length > 0);
     return this.#effects;
   }
@@ -749,6 +753,7 @@ export class ClusterNode {
     if (requestId === addressRouterId) return this.#addresses.answered(answer.ok);
     if (requestId === probeRouterId) return this.#probes.answered();
     if (requestId === brokenLinksId) return this.#brokenLinks.answered();
+    if (requestId === standbyRollbackId) return this.#standbyRollback.answered(answer.ok);
     if (requestId === leaseRouterId) return this.#leases.answered();
     if (this.#requests.barrierEnded(requestId, answer) || this.#operations.answered(requestId, answer)) return;
     const final = this.#gate.answered(requestId, answer);

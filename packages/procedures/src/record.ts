@@ -1,5 +1,8 @@
 /** Pure edits of the stored procedure, and of the standby that belongs to it. */
 import {
+  attributesOn,
+  proceduresIn,
+  serviceOf,
   type Cib,
   type Ending,
   parseBoolean,
@@ -52,6 +55,21 @@ export function beginStandby(cib: Cib, procedure: Procedure): Cib {
 /** Stores the procedure, and ends the standby if the procedure began it. */
 export function endStandby(cib: Cib, { restoresOnline, ...procedure }: Procedure): Cib {
   return withProcedure(restoresOnline === true ? withStandby(cib, procedure, undefined) : cib, procedure);
+}
+
+/** Ends both kinds of standby. Undefined if the node is in neither, is shutting down, or belongs to a procedure, which decides that itself. */
+export function withoutOwnerlessStandby(cib: Cib, node: string): Cib | undefined {
+  const transient = attributesOn(cib, node);
+  const permanent = unconditionalValues(cib.configuration.nodes.find(({ name }) => name === node)?.attributes ?? []);
+  const [isTransient, isPermanent] = [transient, permanent].map(
+    (one) => parseBoolean(one.get('standby') ?? '') === true,
+  );
+  if ((!isTransient && !isPermanent) || (transient.get('shutdown') ?? '0') !== '0') return undefined;
+  if (proceduresIn(cib.status).some((one) => one.node === node && serviceOf(one) === undefined)) return undefined;
+  const draft = new Draft(cib.configuration);
+  if (isPermanent) setNodeAttribute(draft, [node], 'standby', undefined);
+  const edited = isPermanent ? { ...cib, configuration: draft.finish() } : cib;
+  return isTransient ? withAttributeUpdate(edited, { node, values: { standby: null } }) : edited;
 }
 
 /** Whether the procedure has put its node in standby, and has not passed its point of no return. */

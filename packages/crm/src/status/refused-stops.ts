@@ -56,6 +56,9 @@ const standingRefusals = ({ transientAttributes: sets }: NodeState): readonly st
     pairs.flatMap(({ name = '', value }) => (value === '1' && name.endsWith(noteSuffix) ? name : [])),
   );
 
+/** Whether a working program on the node has refused to stop, and nothing has asked it again since. */
+export const hasStandingRefusal = (state: NodeState): boolean => standingRefusals(state).length > 0;
+
 /** What an operator changes to ask for a stop on this node, or to take that back. */
 function requestsOf(cib: Cib, node: string): string {
   const { resources, constraints, nodes } = cib.configuration;

@@ -6,7 +6,16 @@ import { type Law, servicesOnMembers } from '../shared/law.ts';
 /** A promotion and a few starts, with a margin. */
 const RESUMED_MS = 5000;
 
-const planned: ReadonlySet<string> = new Set(['stop', 'start', 'parameter', 'begin', 'move', 'clear', 'cleanUp']);
+const planned: ReadonlySet<string> = new Set([
+  'stop',
+  'start',
+  'parameter',
+  'begin',
+  'move',
+  'clear',
+  'cleanUp',
+  'standby',
+]);
 
 export function refusedStopsKeepServing({ resources }: ClusterSettings): Law {
   const refusing = new Set<string>();
