@@ -83,6 +83,7 @@ describe('a two-node cluster', skipIf(notHere), () => {
         'n3',
         'cluster',
         'join',
+        '--trust-fence-devices',
         '--token-file',
         token,
         '--node',

@@ -43,6 +43,7 @@ export const initOptions = [
 
 export const joinOptions = [
   ['--token-file FILE', 'read the token from a file; - as FILE or TOKEN is standard input'],
+  ['--trust-fence-devices', "confirm that the existing fence devices for the node's name control this machine"],
   ...nodeOptions,
 ] as const;
 

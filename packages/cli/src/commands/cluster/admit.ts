@@ -16,7 +16,7 @@ import { DryRunStop } from '../../shell/dry-run.ts';
 import { nodeFilePath } from '../../shell/node-file.ts';
 import { clusterSettings, execute, startRun } from '../../shell/procedure.ts';
 import { contactWith, Conversation, type Exchanges, type Request } from './enrollment.ts';
-import { confirmFenceDevices } from './fence-confirmation.ts';
+import { confirmDevices, unconfirmedDevices } from './fence-confirmation.ts';
 import { firewallAdvice, localFirewallRules } from './firewall.ts';
 import { newInvitation, readLifetime, readPort, writeInvitation } from './invitation.ts';
 import { hostOf, type NodeFiles, PORT, readNode, tokenOf, watchdogOf, writeToken } from './join-token.ts';
@@ -103,12 +103,17 @@ class Admission {
   }
 
   async handle(request: Request): Promise<object> {
+    if (request.type === 'devices') return { devices: await this.#unconfirmedDevices(request.node) };
     if (request.type === 'add') return await this.#add(request);
     if (request.type === 'diagnose') return await this.#diagnose();
     return await (request.type === 'complete' ? this.#complete() : this.#cancel());
   }
 
-  async #add({ node, addresses }: Exchanges['add']['request']): Promise<Exchanges['add']['response']> {
+  async #unconfirmedDevices(node: string): Promise<readonly string[]> {
+    return unconfirmedDevices(await this.#context.client.cib(), node, Date.now());
+  }
+
+  async #add({ node, addresses, trustsDevices }: Exchanges['add']['request']): Promise<Exchanges['add']['response']> {
     const context = this.#context;
     checkNodeName(node);
     const file = nodeFilePath(context);
@@ -127,7 +132,8 @@ class Admission {
         sh`the cluster already has a node named ${listed.name}; choose another name with --node NAME. If this machine replaces it, first run this on ${status.node}: systole cluster replace ${listed.name}`,
       );
     const request = { kind: 'add', node, addresses, mayDrain: false } as const;
-    if (listed === undefined) await confirmFenceDevices(context, node, claimOf(request).command);
+    const remedy = `run this on a cluster node: systole ${claimOf(request).command} --trust-fence-devices`;
+    if (trustsDevices !== true) await confirmDevices(context, node, await this.#unconfirmedDevices(node), remedy);
     this.#node = node;
     this.#isPending = listed === undefined;
     await execute(context, changeMember(startRun(context), request));

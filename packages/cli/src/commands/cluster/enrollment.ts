@@ -7,6 +7,11 @@ import type { Duplex } from 'node:stream';
 import { isJson, SystoleError } from '@systole/kernel';
 
 export interface Exchanges {
+  /** Asks which fence devices the operator must confirm for this name. */
+  readonly devices: {
+    readonly request: { readonly node: string; readonly isTokenExposed: boolean };
+    readonly response: { readonly devices?: readonly string[] };
+  };
   /** Lists the machine as a node in standby. */
   readonly add: {
     readonly request: {
@@ -14,6 +19,8 @@ export interface Exchanges {
       readonly addresses: readonly string[];
       /** The token was an argument of the command, where other users could read it. */
       readonly isTokenExposed?: boolean;
+      /** The operator has confirmed that the fence devices for this name control this machine. */
+      readonly trustsDevices?: boolean;
     };
     readonly response: { readonly token: string; readonly inviter: string; readonly online: readonly string[] };
   };

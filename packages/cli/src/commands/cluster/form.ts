@@ -12,7 +12,9 @@ import { interruptible } from '../../shell/interrupt.ts';
 import { until } from '../../shell/until.ts';
 import { openInvitation } from './admit.ts';
 import { statusIfRunning } from './cluster.ts';
+import { disableUnitsAtBoot } from './boot-units.ts';
 import { contactWith, Conversation, type Exchanges } from './enrollment.ts';
+import { confirmDevices } from './fence-confirmation.ts';
 import { firewallAdvice, localFirewallRules } from './firewall.ts';
 import { checkStartable, startNewNode } from './first-start.ts';
 import { dial, type Invitation, readInvitation } from './invitation.ts';
@@ -98,7 +100,7 @@ async function enableWatchdogFencing(context: Context, fencingS: number): Promis
 export async function joinCluster(
   context: Context,
   text: string,
-  given: NodeValues,
+  given: NodeValues & { readonly 'trust-fence-devices'?: boolean | undefined },
   isTokenExposed: boolean,
 ): Promise<void> {
   const invitation = readInvitation(text);
@@ -119,12 +121,17 @@ export async function joinCluster(
     if (address === undefined)
       throw new UsageError(`interface ${given.interface ?? ''} does not exist, or has no address`);
     const node = given.node ?? shortHostName();
-    const token = await enroll(context, conversation, { node, isTokenExposed }, { ...given, address });
+    const isTrusted = given['trust-fence-devices'] === true;
+    const { devices = [] } = isTrusted ? {} : await conversation.ask('devices', { node, isTokenExposed });
+    await confirmDevices(context, node, devices, 'repeat the command with --trust-fence-devices');
+    const machine = { node, isTokenExposed, trustsDevices: isTrusted || devices.length > 0 };
+    const token = await enroll(context, conversation, machine, { ...given, address });
     const joined = `${node} (${address}) has joined cluster ${token.cluster}, and starts at boot.`;
     const { nodes, notes } = await conversation.ask('complete', {}).catch((error: unknown) => {
       const message = `${joined} It may still be in standby: ${(error as Error).message}\nCheck systole status, then run: systole node online ${node}`;
       throw new SystoleError('failed', message, { cause: error });
     });
+    await disableUnitsAtBoot(context, await context.client.cib(), node);
     const facts = { cluster: token.cluster, configuration: DEFAULT_CONFIG, node, nodes, nextSteps: notes };
     context.answer(facts, [`${joined} Nodes: ${nodes.join(', ')}.`, ...notes].join('\n'));
   } finally {
@@ -136,10 +143,11 @@ export async function joinCluster(
 async function enroll(
   context: Context,
   conversation: Conversation,
-  { node, isTokenExposed }: { readonly node: string; readonly isTokenExposed: boolean },
+  machine: Omit<Exchanges['add']['request'], 'addresses'>,
   values: NodeValues & { readonly address: string },
 ): Promise<Token> {
-  const request = { node, addresses: values.address.split(','), isTokenExposed };
+  const { node } = machine;
+  const request = { ...machine, addresses: values.address.split(',') };
   const added = await interruptible(conversation.ask('add', request), 'interrupted');
   try {
     const token = readToken(added.token);

@@ -40,6 +40,8 @@ export interface Token {
   readonly isEstablished?: boolean;
   /** The timeout of the watchdog that the new node sets up. */
   readonly watchdogS?: number;
+  /** The fence devices that a machine must confirm if it joins under a listed name, by that name. */
+  readonly fenceDevices?: Readonly<Record<string, readonly string[]>>;
 }
 
 export const TOKEN_MARK = 'systole1.';
@@ -65,7 +67,7 @@ export function readToken(text: string): Token {
       ...(isOverCorosync === true ? { isOverCorosync } : {}),
       ...(typeof graceMs === 'number' ? { graceMs } : {}),
       ...(token.isSelfHealing === true ? { isSelfHealing: true } : {}),
-      ...defined({ shared: token.shared }),
+      ...defined({ shared: token.shared, fenceDevices: token.fenceDevices }),
       ...(token.isEstablished === true ? { isEstablished: true } : {}),
       ...(typeof token.watchdogS === 'number' ? { watchdogS: token.watchdogS } : {}),
     };

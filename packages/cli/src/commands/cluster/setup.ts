@@ -1,5 +1,6 @@
 /** `systole cluster init`, `join` and `token`: sets up a machine as a cluster node. */
 import { join as joinPath } from 'node:path';
+import { emptyCib } from '@systole/cib';
 import { counted, formatDuration, SystoleError } from '@systole/kernel';
 import { initOptions, joinOptions, tokenOptions } from '../../options/cluster.ts';
 import { durationArgument } from '../../shell/arguments.ts';
@@ -10,6 +11,7 @@ import { DryRunStop } from '../../shell/dry-run.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { readSecret } from '../../shell/secret-input.ts';
 import { detectPlatform } from '../../host/platform.ts';
+import { confirmDevices, unconfirmedDevices } from './fence-confirmation.ts';
 import {
   type Invitation,
   isInitial,
@@ -164,6 +166,10 @@ export async function join(context: Context, args: readonly string[]): Promise<v
   if (isKeyless(text) && context.options.isDryRun)
     return context.answer({ isDryRun: true }, 'would join the cluster; the token has not been used');
   const token = await obtainToken(text);
+  const node = values.node ?? shortHostName();
+  const [, devices = []] = Object.entries(token.fenceDevices ?? {}).find(([name]) => name === node) ?? [];
+  if (values['trust-fence-devices'] !== true)
+    await confirmDevices(context, node, devices, 'repeat the command with a new token, and with --trust-fence-devices');
   const file = await setUp(context, token, placed, true);
   if (file === undefined) return;
   context.answer(
@@ -195,6 +201,17 @@ async function setUp(
   return file;
 }
 
+/** A cluster whose first daemon has not started has no devices yet. */
+async function inheritedDevices({ client }: Context): Promise<NonNullable<Token['fenceDevices']>> {
+  const cib = await client.cib().catch((error: unknown) => {
+    if (error instanceof SystoleError && error.code === 'unavailable') return emptyCib;
+    throw error;
+  });
+  return Object.fromEntries(
+    cib.configuration.nodes.map(({ name }) => [name, unconfirmedDevices(cib, name, Date.now())]),
+  );
+}
+
 /** Prints a single-use join token. */
 export async function token(context: Context, args: readonly string[]): Promise<void> {
   const { values } = readCommandOptions(args, tokenOptions);
@@ -209,7 +226,8 @@ export async function token(context: Context, args: readonly string[]): Promise<
   const invitation = invitationOf(node, readPort(values.port), values.expires ?? '15m');
   if (context.options.isDryRun) throw new DryRunStop();
   const { host, port, expiresAt } = invitation;
-  await startOffer(file, { ...invitation, token: writeToken(tokenOf(node)), keyFile: node.keyFile, key: node.key });
+  const real = writeToken({ ...tokenOf(node), fenceDevices: await inheritedDevices(context) });
+  await startOffer(file, { ...invitation, token: real, keyFile: node.keyFile, key: node.key });
   context.remark(`valid once, until ${expiresAt}; the new machine must be able to reach TCP port ${port} of ${host}`);
   context.answer({ token: writeInvitation(invitation), expiresAt }, writeInvitation(invitation));
 }

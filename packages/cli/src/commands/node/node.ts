@@ -10,6 +10,7 @@ import { waitIfAsked } from '../../shell/wait.ts';
 import { emptied, outOfStandby, type WantedState } from '@systole/diagnostics/outcome/wanted-state';
 import { beginStandby, endStandby, setNodeAttribute, standbyArguments } from '@systole/language/edits/edits';
 import { readValues } from '@systole/language/model/values';
+import { preparationOf } from '../cluster/new-machines.ts';
 
 export async function show(context: Context, args: readonly string[]): Promise<void> {
   const [status, cib] = await Promise.all([context.client.status(), context.client.cib()]);
@@ -63,6 +64,7 @@ export async function standby(context: Context, args: readonly string[]): Promis
 
 export async function online(context: Context, args: readonly string[]): Promise<void> {
   const nodes = await nodesOf(context, args);
+  await prepareNewMachines(context, nodes);
   await changeNodes(
     context,
     'online',
@@ -70,6 +72,15 @@ export async function online(context: Context, args: readonly string[]): Promise
     (draft, { status }) => endStandby(draft, nodes, status),
     outOfStandby(nodes),
   );
+}
+
+/** The services of a new machine may have been installed since it joined. */
+async function prepareNewMachines(context: Context, nodes: readonly string[]): Promise<void> {
+  if (context.options.isDryRun || context.copy !== undefined) return;
+  const [cib, status] = await Promise.all([context.client.cib(), context.client.status()]);
+  for (const { name, state, standby: isInStandby } of status.nodes)
+    if (nodes.includes(name) && state === 'online' && isInStandby === true && preparationOf(cib, name) !== undefined)
+      await (await import('../cluster/boot-units.ts')).disableUnitsAtBoot(context, cib, name);
 }
 
 export async function maintenance(context: Context, args: readonly string[]): Promise<void> {

@@ -1,6 +1,7 @@
 /** A machine takes a name only if the fence devices that are configured for that name are known to control it. */
+import { emptyCib, type ProcedureOutcome } from '@systole/cib';
 import { expect, test } from 'vitest';
-import { confirmFenceDevices } from '../../../src/commands/cluster/fence-confirmation.ts';
+import { confirmFenceDevices, unconfirmedDevices } from '../../../src/commands/cluster/fence-confirmation.ts';
 import type { Context } from '../../../src/shell/context.ts';
 import { configured, quietTerminal } from '../../support.ts';
 
@@ -61,3 +62,20 @@ test('--force is no confirmation', async () => {
 test('a dry run mentions the confirmation', async () => {
   expect(await confirm(power3, { isDryRun: true })).toEqual([expect.stringContaining('--trust-fence-devices')]);
 });
+
+test.for([
+  ['replace', 'succeeded', 1, []],
+  ['add', 'succeeded', 23, []],
+  ['add', 'succeeded', 25, ['power3']],
+  ['replace', 'cancelled', 1, ['power3']],
+  ['reboot', 'succeeded', 1, ['power3']],
+] as const)(
+  'after a procedure %s that has %s %i hours ago, a join must confirm %j',
+  ([kind, result, hours, devices]) => {
+    const author = { runId: 'run', holder: 'n1', user: 'root', command: kind, startedAt: 0 };
+    const outcome: ProcedureOutcome = { ...author, id: 'node:n3', node: 'n3', kind, result, endedAt: 0 };
+    const configuration = configured(`node n1\nnode n3 attributes standby=on\n${power3}`);
+    const cib = { ...emptyCib, configuration, status: { ...emptyCib.status, outcomes: [outcome] } };
+    expect(unconfirmedDevices(cib, 'n3', hours * 3_600_000)).toEqual(devices);
+  },
+);
