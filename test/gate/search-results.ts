@@ -5,7 +5,7 @@ import { join } from 'node:path';
 export const searchFile = '.ci/search-results.json';
 
 /** Times are in ISO 8601 and UTC, so they sort as text. */
-export interface SearchResult {
+interface SearchResult {
   readonly triedAt: string;
   readonly passedAt?: string;
   readonly passedOn?: string;
