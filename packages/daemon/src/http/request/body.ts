@@ -3,11 +3,12 @@
  * refused if it exceeds the limit of its route. A large one is parsed here only after a trial in the query process.
  */
 import { parseRequest, requestDepthMax, type RequestKind, type RequestLimit } from '@systole/api';
+import type { Answer } from '@systole/crm';
 import { formatBytes, ok, type Result } from '@systole/kernel';
+import type { Context } from 'hono';
 import type { Trial } from '../../host/answers/request-trial.ts';
 import type { Backend } from './backend.ts';
 import type { Counter } from './value-counters.ts';
-import type { AppContext, Refusal } from './respond.ts';
 
 /** A body up to this size needs no trial. */
 export const untriedMax: RequestLimit = { bytes: 256 * 1024, values: 4000 };
@@ -20,9 +21,15 @@ export interface Body {
   readonly values: number;
 }
 
+type Refusal = Extract<Answer, { ok: false }>;
+
 const invalid = (message: string): Refusal => ({ ok: false, code: 'invalid', message });
 
-export async function readBody({ req }: AppContext, limit: RequestLimit, counter: Counter): Promise<Read<Body>> {
+export async function readBody(
+  { req }: Pick<Context, 'req'>,
+  limit: RequestLimit,
+  counter: Counter,
+): Promise<Read<Body>> {
   const exceeds = (what: string): Refusal => invalid(`the request exceeds the limit of ${what} for ${req.path}`);
   if (Number(req.header('content-length')) > limit.bytes) return exceeds(formatBytes(limit.bytes));
   const parts: Uint8Array[] = [];
