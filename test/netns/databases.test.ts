@@ -7,7 +7,7 @@ import { needs, skipIf } from '../support/needs.ts';
 import { notHere } from './cluster.ts';
 
 const cases = [
-  { name: 'redis-pair', settings: /^$/u, faults: ['CONFIG REWRITE, then a switchover'] },
+  { name: 'redis-pair', settings: /^$/u, faults: ['switchover'] },
   {
     name: 'redis',
     settings: /no snapshots|idle timeout/u,

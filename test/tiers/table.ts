@@ -128,7 +128,7 @@ export const testFiles: Readonly<Record<string, Row>> = {
   'test/netns/console-service.test.ts': { tier: 'search' },
   'test/netns/console.test.ts': { tier: 'search' },
   'test/netns/daemon.test.ts': { tier: 'ci' },
-  'test/netns/databases.test.ts': { tier: 'gate', cases: { ci: ['CONFIG REWRITE, then a switchover'] } },
+  'test/netns/databases.test.ts': { tier: 'gate', cases: { ci: ['redis-pair'] } },
   'test/netns/debian-13.test.ts': { tier: 'search' },
   'test/netns/disk-fencing.test.ts': { tier: 'ci' },
   'test/netns/examples-bgp.test.ts': { tier: 'search' },
