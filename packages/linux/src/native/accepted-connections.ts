@@ -12,7 +12,7 @@ const [soPeerCred, soAcceptConn] = [17, 30];
 const [unixFamily, addressBytesMax, bothDirections] = [1, 128, 2];
 
 /** The other end: the port of a TCP connection, or the process that has connected to a Unix socket. */
-export type Peer = { readonly port: number } | { readonly pid: number };
+type Peer = { readonly port: number } | { readonly pid: number };
 
 /** @param isSpared Gets the peers of all connections too. */
 export type CutConnections = (pid: number, isSpared: (peer: Peer, all: readonly Peer[]) => boolean) => void;
