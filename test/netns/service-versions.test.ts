@@ -61,6 +61,20 @@ services:
   renew: { commands: /opt/jobs/renew, schedule: yearly, with: web, no-data: true, files: /opt/jobs/renew }
 END`;
 
+/** Like a package, it stops the unit during the upgrade, and changes a file in a published directory. */
+const installer = String.raw`cat >/usr/local/bin/install-shop <<'END'
+#!/bin/sh
+systemctl stop worker; sleep 3
+echo $1 | tee /opt/release /opt/worker /etc/shop/release >>/opt/installed
+END
+chmod +x /usr/local/bin/install-shop`;
+
+/** It ignores a reload, and cannot start with bad settings. */
+const reloadingServer = String.raw`mkdir -p /srv/pages
+printf '%s\n' '[Service]' 'ExecStartPre=/bin/grep -q good /srv/pages/settings' ExecReload=/bin/true \
+  'ExecStart=/usr/bin/python3 -m http.server -d /srv/pages 8080' >/etc/systemd/system/pages.service
+systemctl daemon-reload`;
+
 const serial = 'openssl s_client -connect localhost:443 </dev/null 2>/dev/null | openssl x509 -noout -serial';
 
 async function open() {
@@ -218,7 +232,7 @@ describe('versions', skipIf(notHere, needs('nginx', 'openssl', 'curl', 'python3'
       .toContain('web presents different certificates for shop.test on port 443');
     const secret = await output(active, `sed -n 2p ${live}/../../archive/shop/privkey4.pem`);
     expect(await output(other, 'systole backup /root/backup >/dev/null; zcat /root/backup')).toMatch(/"versions":\["/);
-    expect(await output(other, 'cibadmin -Q; systole history')).not.toContain(secret);
+    expect(await output(other, 'systole configure show; systole history')).not.toContain(secret);
   });
 
   test(
@@ -278,4 +292,95 @@ describe('versions', skipIf(notHere, needs('nginx', 'openssl', 'curl', 'python3'
       await expect.poll(served, poll).toEqual(['5', '5', '5']);
     },
   );
+
+  test('several services get one release, whose migration runs once', { timeout: 900_000 }, async () => {
+    await using lab = await open();
+    const { cluster, output, onEach, status } = lab;
+    const workers = () => onEach('systemctl -q is-active worker && cat /run/worker');
+    const deploy = (to: number, from: number, once = 'cat /opt/worker >>/opt/migrated'): string =>
+      `systole service deploy shop worker --min-uptime 1s --run 'install-shop ${to}' --undo 'install-shop ${from}' --once '${once}' --test 'curl -s localhost:8080 | grep -x ${to}'`;
+    await cluster.onAll(`echo 1 | tee /opt/release >/opt/worker; touch /opt/migrated /opt/installed\n${installer}`);
+    await cluster.form();
+    await cluster.configure('property fencing-enabled=false');
+    await cluster.sh('n2', shop);
+    await cluster.sh('n2', 'systole apply /root/stack.yaml');
+    const before = await workers();
+    const active = nodes[before.indexOf('1')] ?? expect.unreachable();
+
+    // The installer stops the worker, which neither fails the deploy nor moves it.
+    await cluster.sh('n1', deploy(2, 1));
+    expect(await onEach('curl -s localhost:8080; cat /opt/installed')).toEqual(['2\n2', '2\n2', '2\n2']);
+    expect(await workers()).toEqual(before.map((one) => one && '2'));
+    expect((await onEach('cat /opt/migrated')).join('')).toBe('2');
+    expect(await status('n1')).toContain('2 of 2 healthy');
+    expect(await status('n1')).not.toMatch(/drifted|failed/);
+    await expect
+      .poll(() => output('n3', 'systole --dry-run service rollback shop'), poll)
+      .toMatch(/removed \/etc\/shop\/release/);
+
+    // The error shows the output of a command, which is stored nowhere else.
+    expect(
+      await output(
+        active,
+        `systole service deploy worker --run 'install-shop 3' --undo 'install-shop 2' --test 'echo out$((1+1))put; false'`,
+      ),
+    ).toMatch(/--test failed.*out2put.*the previous release was restored/s);
+    expect(await workers()).toEqual(before.map((one) => one && '2'));
+    await cluster.sh('n1', 'mkdir /root/report; cd /root/report; systole report all.tar.gz && tar -xf all.tar.gz');
+    expect(await output('n1', 'grep -rl out2put /root/report')).toBe('');
+
+    // A power cut interrupts the migration.
+    const deploying = output(active, deploy(4, 2, 'echo 4 >>/opt/migrated; sync; touch /run/held; sleep 100'));
+    await expect.poll(() => onEach('ls /run/held'), poll).toContain('/run/held');
+    const migrating = nodes[(await onEach('ls /run/held')).indexOf('/run/held')] ?? expect.unreachable();
+    const survivor = nodes.find((node) => node !== migrating) ?? expect.unreachable();
+    await cluster.lab.powerOff(migrating);
+    await deploying;
+    await expect
+      .poll(() => output(survivor, 'systole service show shop'), poll)
+      .toContain('--once may have run partly');
+    expect(await output(survivor, deploy(4, 2))).toContain('To run it again, use --force');
+    await cluster.sh(survivor, deploy(4, 2).replace('systole', 'systole --force'));
+    await cluster.lab.switchOn(migrating);
+    await expect.poll(() => onEach('curl -s -m 2 localhost:8080'), poll).toEqual(['4', '4', '4']);
+    expect((await onEach('grep 4 /opt/migrated')).join('')).toBe('44');
+
+    // A deploy without --run retires the commands of both services.
+    await cluster.sh('n1', 'systole service deploy worker --min-uptime 0');
+    expect(await cluster.sh('n1', 'systole configure show')).not.toContain('systole-release=');
+  });
+
+  test('only proven files are published, and a node without them is unfit', { timeout: 900_000 }, async () => {
+    await using lab = await open();
+    const { cluster, output, onEach, status } = lab;
+    const pages = () => onEach('cat /srv/pages/index.html');
+    await cluster.onAll(reloadingServer);
+    await cluster.form();
+    await cluster.sh('n1', 'echo one >/srv/pages/index.html; echo good >/srv/pages/settings');
+    await cluster.sh('n2', 'echo mine >/srv/pages/index.html');
+    const add = `service add pages --unit pages --ip ${address} --check http://localhost:8080/ --stateless --files /srv/pages`;
+    const refusal = 'on n2, /srv/pages/index.html would be replaced';
+    expect(await output('n1', `systole ${add}`)).toContain(refusal);
+    // A dry run only warns if a busy node answers too late.
+    await expect.poll(() => output('n1', `systole --dry-run ${add}`), poll).toContain(refusal);
+    await cluster.sh('n2', 'rm /srv/pages/index.html');
+    await cluster.sh('n1', `systole ${add}`);
+
+    expect(await output('n1', 'echo typo >/srv/pages/settings; systole service publish pages')).toMatch(
+      /pages failed on n\d.*the previous version was restored/s,
+    );
+    await cluster.sh('n1', 'echo two >/srv/pages/index.html; systole service publish pages');
+    expect(await pages()).toEqual(['two', 'two', 'two']);
+    await cluster.sh('n3', 'systole service rollback pages');
+    expect(await pages()).toEqual(['one', 'one', 'one']);
+
+    await cluster.sh('n2', 'systole cluster stop; rm /srv/pages/*; systole cluster start');
+    await expect.poll(() => status('n1'), poll).toContain('n2 is unfit for pages, because it has lost its files');
+    expect(await output('n2', 'systole service publish pages')).toContain('would delete them on every node');
+    expect(await output('n1', 'echo three >/srv/pages/index.html; systole service publish pages')).toContain(
+      'n2 was skipped',
+    );
+    await cluster.sh('n1', 'systole --force service publish pages');
+    await expect.poll(() => onEach('curl -s -m 2 localhost:8080'), poll).toEqual(['three', 'three', 'three']);
+  });
 });

@@ -375,6 +375,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   of('service deploy worker --min-uptime 0', { says: /worker was restarted on n\d/ }),
   fails('service reload worker', 1, /cannot be reloaded/),
   fails('service publish worker', 1, /has no files to publish/),
+  fails('service rollback worker', 1, /has no files to publish/),
   fails('service abandon-data worker n1', 1, /has no local data/),
   fails('service run worker', 1, /is not a job/),
   fails('service verify worker', 1, /has no replicated volume/),

@@ -369,7 +369,7 @@ export const queries = {
   directors: { what: 'directors' },
   replicationLogin: { what: 'replicationLogin', request: { resource: 'pgsql', node: 'n1' } },
   restartCheck: { what: 'restartCheck', resource: 'pgsql' },
-  version: { what: 'version', request: { version: '0123456789ab', node: 'n1', offset: 0 } },
+  version: { what: 'version', request: { version: '0123456789ab', node: 'n1', offset: 0, rehearsalFor: 'web' } },
   reload: { what: 'reload', request: { name: 'web', id: 'a', step: 'reload', nodes: ['n1'] } },
   logs: { what: 'logs', resource: 'web', lines: 30 },
   standby: { what: 'standby' },

@@ -13,9 +13,15 @@ import { expect, test } from 'vitest';
 
 const seeds = Array.from({ length: Number(process.env['VERSION_SEEDS'] ?? 6) }, (_, index) => index + 1);
 
-test.for(seeds)('the service of seed %i never starts behind a current node, and every node catches up', (seed) => {
-  expect(run(versionPlan(seed), shipped).violation).toBeUndefined();
-});
+/** A release was installed beside an address that was still being stopped. */
+const onceFailed = [11];
+
+test.for([...new Set([...seeds, ...onceFailed])])(
+  'the service of seed %i never starts behind a current node, and every node catches up',
+  (seed) => {
+    expect(run(versionPlan(seed), shipped).violation).toBeUndefined();
+  },
+);
 
 const release = (at: number, more = {}): PlanEntry => ({
   at,
@@ -53,4 +59,16 @@ test('the laws catch a policy engine that ignores the versions', () => {
 test('the law catches a node that cannot undo a release', () => {
   const plan = planOf(release(20_000, { cancelledAfterMs: 6000, failure: { action: 'undo', forMs: 110_000 } }));
   expect(run(plan, shipped).violation).toMatchObject({ law: 'S161' });
+});
+
+const single = (more: object): FaultPlan => ({ ...planOf(release(20_000, more)), settings: versionSettings(3, true) });
+
+test.for([
+  ['finished', {}],
+  ['rolled back', { failure: { action: 'test', forMs: 100_000 } }],
+  ['rolled back', { failure: { action: 'once', forMs: 100_000 } }],
+] as const)('a release that stops the instance is %s without a failover: %j', ([result, more]) => {
+  const { violation, transcript } = run(single({ ...more, stopsInstance: true, hasOnce: true }), shipped);
+  expect(violation).toBeUndefined();
+  expect(transcript.lines(20_000, 120_000).join('\n')).toContain(`--run …: ${result}`);
 });

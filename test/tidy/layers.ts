@@ -90,7 +90,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
   diagnostics: ['questions incidents', 'outcome', 'decision', 'findings history', 'text'],
   language: ['edits', '.', 'draft', 'print', 'grammar', 'model', 'text'],
   linux: ['native', 'processes', 'system'],
-  machine: ['.', 'databases', 'postgresql survey versions volume', 'rehearsal', 'units', 'system'],
+  machine: ['.', 'databases versions', 'postgresql survey volume', 'rehearsal', 'units', 'system'],
   messaging: [
     '. corosync keys',
     'heartbeat',

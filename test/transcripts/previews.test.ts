@@ -39,7 +39,9 @@ test.for(['publish', 'deploy'] as const)('every undo of a %s is refused, and say
   const cluster = await running(`${shop} systole-files=/etc/shop target-role=Stopped`);
   makeCurrent(cluster, verb);
   const epoch = epochOf(cluster);
-  const wayBack = new RegExp(`To go back, .*: systole service ${verb} shop${verb === 'deploy' ? ' --run ' : ''}`);
+  const wayBack = new RegExp(
+    `To go back, .*: systole service ${verb === 'publish' ? 'rollback' : verb} shop${verb === 'deploy' ? ' --run ' : ''}`,
+  );
   expect(await cluster.shell(`history revert ${epoch}`)).toMatch(wayBack);
   expect(await cluster.shell('configure undo')).toMatch(wayBack);
   expect(await cluster.console({ revert: epoch })).toMatch(wayBack);

@@ -20,6 +20,8 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'certificate.expiring':
     'An instance presents a TLS certificate that has expired, or has less than 14 days and a fifth of its lifetime left.',
   'files.drift': "A service's published files were edited on a node.",
+  'files.lost':
+    "A node has lost a service's published files, for example by a missing mount, and runs it only as a last resort.",
   'files.replaced': 'A published version has replaced local edits. Their copies have yet to be deleted.',
   'version.behind': 'A node does not have or run the current files or release of a service yet.',
   'version.failed':

@@ -78,4 +78,5 @@ test('an earlier configuration keeps the release that the nodes have', () => {
   const live = parse(wiki('systole-release=bbbbbbbbbbbb'));
   for (const earlier of [wiki(), wiki('systole-release=aaaaaaaaaaaa')])
     expect(versionsOf(withDataRecords(live, parse(earlier))).get('wiki')).toEqual({ release: 'bbbbbbbbbbbb' });
+  expect(versionsOf(withDataRecords(parse(wiki()), live)).size, 'a retired release does not return').toBe(0);
 });

@@ -13,6 +13,8 @@ export interface ResourceLog {
   readonly lines: readonly string[];
   /** When it was last written, in milliseconds since the Unix epoch. */
   readonly at?: number;
+  /** It is the output of a command of `service deploy`. */
+  readonly isDeploy?: true;
   /** Why it could not be read. */
   readonly problem?: string;
 }

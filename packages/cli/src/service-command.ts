@@ -67,7 +67,7 @@ const report = (hasEnded: boolean, progress?: ActionProgress): void =>
 
 const commands: Readonly<Record<Input['verb'], () => Promise<void>>> = {
   deploy: () => deploy(context, [name, ...Object.entries(release ?? {}).map(([key, value]) => `--${key}=${value}`)]),
-  publish: async () => void (digests = await publishFiles(context, [name], reviewed)),
+  publish: async () => void (digests = await publishFiles(context, { name, reviewed })),
   run: () => run(context, name, () => report(false)),
   remove: () => remove(context, name),
   match: async () => {

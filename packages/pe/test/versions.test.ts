@@ -10,13 +10,14 @@ clone site wiki meta hot-standby=true allow-duplicates=true
 primitive ip ocf:test:ip meta allow-duplicates=true
 colocation follow inf: ip site`;
 
-/** `stale` is a report that precedes the current version. */
-type States = readonly (VersionState | 'stale' | undefined)[];
+/** `stale` is a report that precedes the current version. `keeping` is that of a node which is replacing its instance's release. */
+type States = readonly (VersionState | 'stale' | 'keeping' | undefined)[];
 
 function changesWith(script: string, states: States, later = ''): readonly string[] {
   const cluster = running(script);
   for (const [index, state] of states.entries()) {
-    const release = state === 'stale' ? { state: 'ready', version: old } : { state, version: current };
+    const special = { stale: { state: 'ready', version: old }, keeping: { state: 'updating', keepsInstance: true } };
+    const release = state === 'stale' || state === 'keeping' ? special[state] : { state, version: current };
     if (state !== undefined)
       cluster.setAttribute(`n${index + 1}`, `${nodeFacts.versions.name}site`, JSON.stringify({ release }));
   }
@@ -37,6 +38,7 @@ test.for<readonly [States, string | undefined]>([
   [['failed', 'updating', 'failed'], undefined],
   [[undefined, 'failed', 'overdue'], undefined],
   [['failed', 'overdue', 'failed'], 'n1'],
+  [['ready', 'keeping', 'untested'], undefined],
 ])('with the states %j, a service starts on %s', ([states, node]) => {
   expect(starting(single, states)).toEqual(node === undefined ? [] : [`start ip ${node}`, `start wiki ${node}`]);
 });

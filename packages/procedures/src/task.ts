@@ -1,5 +1,12 @@
 /** Work on one machine's own files and services, outside the cluster's control. `machine/src/task.ts` implements the tasks. */
-import type { FilesToPublish, Ownership, PostgresqlSurveyRequest, StorageSurveyRequest } from '@systole/api';
+import type {
+  FilesToPublish,
+  KeptVersion,
+  Ownership,
+  PostgresqlSurveyRequest,
+  Release,
+  StorageSurveyRequest,
+} from '@systole/api';
 import type { DatabaseTaskInputs, Verdict } from './database-task.ts';
 
 export type { Verdict };
@@ -134,7 +141,11 @@ export interface VersionOf {
 
 export interface NewFiles extends FilesToPublish {
   readonly current: string | undefined;
-  readonly isDryRun: boolean;
+  readonly origin: Omit<KeptVersion, 'version'>;
+  /** The service stores data on this node, so it may have written any file outside the configuration directories. */
+  readonly hasLocalData: boolean;
+  /** Takes only what deploys and packages have changed, which must have this digest. */
+  readonly adopts?: string;
 }
 
 export interface FilesInstallation extends VersionOf {
@@ -147,17 +158,20 @@ export interface FilesInstallation extends VersionOf {
 }
 
 export interface ReleaseCommand extends VersionOf {
-  readonly step: 'run' | 'test' | 'undo';
+  readonly step: keyof Release;
+  /** The installed versions of the files of all services. What the command changes among them is recorded. */
+  readonly files: readonly string[];
   /** The path of the driver for health checks. */
   readonly healthCheck: string;
 }
 
 interface TaskInputs extends DatabaseTaskInputs {
   readonly 'version-create': NewFiles;
+  readonly 'version-kept': Pick<VersionOf, 'version'>;
   readonly 'version-rehearse': FilesInstallation;
   readonly 'version-install': FilesInstallation;
   readonly 'version-undo': VersionOf;
-  readonly 'version-drift': VersionOf;
+  readonly 'version-drift': Pick<VersionOf, 'version'>;
   readonly 'version-command': ReleaseCommand;
   readonly 'volume-survey': StorageSurveyRequest;
   readonly 'volume-initialize': LocalCopy;

@@ -24,7 +24,7 @@ export const versionStates = [
   /** It is replacing files during a publish. Its instance keeps its clients. */
   'reloading',
   'updating',
-  /** The update takes too long for a start to wait for it, or is waiting for quorum. */
+  /** The update takes too long for a start to wait for it, or is waiting for quorum, or some of the files are missing. */
   'overdue',
   'failed',
   /** The service may not run on the node, which only stores the version. */
@@ -32,8 +32,28 @@ export const versionStates = [
 ] as const;
 export type VersionState = (typeof versionStates)[number];
 
+export interface FileDifferences {
+  /** The first few. */
+  readonly paths: readonly string[];
+  readonly count: number;
+  /** The same on the nodes that have the same differences. It reveals nothing about the contents. */
+  readonly digest?: string;
+}
+
+/** How a node's files differ from the version that it has installed. */
+export interface Drift {
+  /** Local edits. */
+  readonly drift?: FileDifferences;
+  /** What deploys and package upgrades have changed. If that is the same on all nodes, it becomes the next version. */
+  readonly updated?: FileDifferences;
+  /** Some files are missing, so the node takes over clients only as a last resort. */
+  readonly isIncomplete?: true;
+  /** Why the files count as lost, which makes the node unfit. */
+  readonly loss?: string;
+}
+
 /** What a node reports about one kind of version of a service. */
-export interface VersionReport {
+export interface VersionReport extends Drift {
   readonly state: VersionState;
   /** The version that is installed completely. */
   readonly version?: string;
@@ -42,9 +62,9 @@ export interface VersionReport {
   /** The version of a procedure, once the node has stored it and found no obstacle to it. */
   readonly prepared?: string;
   readonly awaits?: 'reload' | 'restart' | 'test';
-  readonly problem?: { readonly version: string; readonly text: string };
-  /** The first few paths that differ from the installed version, and the number of all. */
-  readonly drift?: { readonly paths: readonly string[]; readonly count: number };
+  readonly problem?: { readonly version: string; readonly text: string; readonly isInterrupted?: true };
+  /** A procedure is replacing the release of the instance that was running here, so the service starts on no other node. */
+  readonly keepsInstance?: true;
   /** The directory with copies of the files that the latest installation has replaced, if they were in no version. */
   readonly saved?: SavedFiles;
 }

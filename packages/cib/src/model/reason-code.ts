@@ -19,6 +19,8 @@ export const reasonCodes = {
   daemonized: 'daemonized',
   /** The cluster has not tried to start the resource. */
   notStarted: 'not-started',
+  /** The `--once` command of a deploy may have run partly. */
+  onceInterrupted: 'once-interrupted',
 } as const;
 
 export const reasonCodeOf = ({ other }: OperationRecord): string | undefined => other?.[reasonCodeName];

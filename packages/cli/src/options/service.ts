@@ -23,7 +23,14 @@ export const setOptions = [
 
 export const deployOptions = [
   ['--run COMMAND', 'the shell command that installs the release on one node, from any earlier state'],
-  ['--test CHECK', 'with --run: a URL or a command that must pass on each node after its restart'],
+  [
+    '--once COMMAND',
+    'with --run: a shell command, such as a migration, that runs on one node before the first restart',
+  ],
+  [
+    '--test CHECK',
+    'with --run: a URL or a command that must pass on each instance of the first service after its restart',
+  ],
   ['--undo COMMAND', 'with --run: the shell command that returns a node to the previous release'],
   ['--node NODE', 'restart only the instance on this node'],
   [

@@ -149,14 +149,17 @@ export const service: Level = {
       safety: { simulatedAs: 'begin' },
       needsCluster: true,
       usage: [
-        'NAME --run COMMAND --undo COMMAND [--test CHECK] [--min-uptime DURATION]',
+        'NAME … --run COMMAND --undo COMMAND [--once COMMAND] [--test CHECK] [--min-uptime DURATION]',
         'NAME [--node NODE] [--min-uptime DURATION]',
       ],
       details:
         'With --run, each node in turn installs the release, restarts its instance and tests it, beginning with the nodes that ' +
         'serve no clients. If a step fails, --undo runs on every node that was changed. A node that was offline, or is added ' +
         'later, runs --run before it starts the service. The commands run as root.\n\n' +
-        'Without --run, install the release on the nodes first, without restarting it. A stateless service is restarted on one node at a ' +
+        'Several services get the release together: each node runs --run once, and restarts its instances of all of them. ' +
+        '--once runs on one node only, and is neither undone nor repeated by a node that catches up.\n\n' +
+        'Without --run, install the release on the nodes first, without restarting it. That retires the stored commands. ' +
+        'A stateless service is restarted on one node at a ' +
         'time: first on the standbys, and then, after the address has moved, on the active node. The command stops at the ' +
         'first instance that fails its health check or cannot be reached from another node, and the others keep running the ' +
         'previous release. Established connections break when the address moves.\n\n' +
@@ -164,6 +167,7 @@ export const service: Level = {
       options: deployOptions,
       examples: [
         'systole service deploy shop --run "shop-install 2.4" --undo "shop-install 2.3" --test http://localhost/cart',
+        'systole service deploy shop worker --once "shop migrate" --run "shop-install 2.4" --undo "shop-install 2.3"',
         'systole service deploy web',
       ],
       arguments: [one('NAME', 'resource'), any('OPTION', 'text')],
@@ -177,15 +181,28 @@ export const service: Level = {
       needsCluster: true,
       details:
         'Publishes the paths of --files, or only the given ones among them, with their owners, modes and links. Each node in turn ' +
-        'installs them, runs the standby check, and reloads the service. It restarts the service instead if that cannot reload, or if ' +
-        'a unit or environment file has changed. If a step fails, every node returns to the previous version, and this node keeps ' +
+        'installs them, runs the standby check, and reloads the service. It restarts the service instead if that cannot reload, if nothing ' +
+        'would confirm the reload, or if a unit or environment file has changed. If a step fails, every node returns to the previous version, and this node keeps ' +
         'a copy of the rejected files. A node that was offline, or is added later, installs them before it starts the service. ' +
-        'Other services that list the same paths are published next.\n\n' +
-        'The command refuses to overwrite a file that was edited on another node. With --force, it replaces all local edits, and ' +
-        'keeps copies of them.',
+        'Other services that list the same paths are published with it.\n\n' +
+        'The command refuses to overwrite a file that was edited on another node, and to publish the loss of most files. ' +
+        'With --force, it replaces all local edits, and keeps copies of them. It never publishes a file that a program is writing.',
       examples: ['systole service publish web', 'systole service publish web /etc/letsencrypt'],
       arguments: [one('NAME', 'resource'), any('PATH', 'text')],
       run: async (context, args) => (await import('../commands/service/publish.ts')).publish(context, args),
+    },
+    {
+      word: 'rollback',
+      summary: "return a service's published files to an earlier version on all nodes",
+      safety: { simulatedAs: 'begin' },
+      needsCluster: true,
+      details:
+        'Publishes the previous version again, or the given one, with the same checks as "service publish". The nodes keep ' +
+        'the 10 versions before the current one, and --dry-run lists them. A second rollback undoes the first.\n\n' +
+        'To return to an earlier release, deploy it.',
+      examples: ['systole service rollback web', 'systole --dry-run service rollback web'],
+      arguments: [one('NAME', 'resource'), optional('VERSION', 'text')],
+      run: async (context, args) => (await import('../commands/service/publish.ts')).rollback(context, args),
     },
     {
       word: 'reload',

@@ -17,6 +17,11 @@ const fields = [
     help: 'the shell command that installs the release on one node. Leave it empty to restart the service with the installed release',
   },
   { key: 'undo', kind: 'text', help: 'the shell command that returns a node to the previous release if a step fails' },
+  {
+    key: 'once',
+    kind: 'text',
+    help: 'optional: a shell command, such as a migration, that runs on one node before the first restart',
+  },
   { key: 'test', kind: 'check', help: 'optional: a URL or a command that must pass on each node after its restart' },
 ] as const satisfies readonly OptionField[];
 
@@ -34,15 +39,16 @@ export function Deploy({ name, text }: { readonly name: string; readonly text: s
 
 export function DeployForm({ name }: { readonly name: string }): JSX.Element {
   const open = useContext(OpenActionContext);
-  const [texts, setTexts] = useState({ run: '', undo: '', test: '' });
+  const [texts, setTexts] = useState({ run: '', undo: '', once: '', test: '' });
   const [isSubmitted, setIsSubmitted] = useState(false);
-  const [run, undo, test] = [texts.run.trim(), texts.undo.trim(), texts.test.trim()];
-  const hasRelease = run + undo + test !== '';
-  const isMissing = (key: keyof typeof texts): boolean => hasRelease && key !== 'test' && texts[key].trim() === '';
+  const [run, undo, once, test] = [texts.run.trim(), texts.undo.trim(), texts.once.trim(), texts.test.trim()];
+  const hasRelease = run + undo + once + test !== '';
+  const isMissing = (key: keyof typeof texts): boolean =>
+    hasRelease && ['run', 'undo'].includes(key) && texts[key].trim() === '';
   const preview = (): void => {
     setIsSubmitted(true);
     if (fields.some(({ key }) => isMissing(key))) return;
-    const release = { run, undo, ...(test !== '' && { test }) };
+    const release = { run, undo, ...(once !== '' && { once }), ...(test !== '' && { test }) };
     open?.({
       label: `Deploy ${name}`,
       draft: { act: 'deploy', service: name, ...(hasRelease && { release }) },

@@ -9,3 +9,6 @@ export const featureSet = 17;
 
 /** The only other release that may be a member. */
 export const previousRelease = { version: '0.9.0', featureSet: 16 } as const;
+
+/** One procedure can install versions of several services, a release can have a `--once` command, and members rehearse a dry run. */
+export const sharesRollouts = 17;

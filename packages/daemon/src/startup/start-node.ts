@@ -3,7 +3,7 @@ import { readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { emptyCib } from '@systole/cib';
+import { emptyCib, versionsOf } from '@systole/cib';
 import { defined, localTimeZone, SystoleError } from '@systole/kernel';
 import { kernelEvents } from '@systole/linux/native/kernel-events';
 import { nativeLaunch } from '@systole/linux/native/launch';
@@ -269,6 +269,13 @@ export async function startNode(
     state: configuration.state,
     keys: async () => (await readKeys(configuration.key)).map(versionTransferKey),
     request: (request) => daemon.request(request),
+    rehearse: (service, version) => {
+      const from = versionsOf(node.cib.configuration).get(service)?.files;
+      return tasks.query({
+        name: 'version-rehearse',
+        input: { service, version, from, isTrial: false, isMixed: false },
+      });
+    },
   });
   const answers = new Answers(places);
   const addressProber = announcer.openProber((input) => later.daemon?.give(input));
@@ -292,6 +299,7 @@ export async function startNode(
         events: history.events,
         availability: () => availability.current(),
         inputs: inputDirectory(configuration.state),
+        state: configuration.state,
         profile: { version, path, places },
         now: systemClock.now,
         timeZone,

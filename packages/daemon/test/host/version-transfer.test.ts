@@ -20,6 +20,7 @@ async function fetchFrom(...copies: readonly Buffer[]) {
     new VersionTransfer({
       self,
       state: join(directory.path, self),
+      rehearse: () => Promise.reject(new Error(`${self} objects`)),
       keys: () => Promise.resolve([key]),
       request: async (request) => {
         if (request.type !== 'gather' || request.question.what !== 'version') return expect.unreachable();
@@ -33,6 +34,12 @@ async function fetchFrom(...copies: readonly Buffer[]) {
       },
     });
   for (const [index, bytes] of copies.entries()) await storeArchive(join(directory.path, `n${index}`), bytes, version);
+  const rehearsal = await member('dry').reply({ version, rehearsalFor: 'web' });
+  expect([rehearsal?.objection, await archiveBytes(join(directory.path, 'dry'), version)]).toEqual([
+    'dry objects',
+    undefined,
+  ]);
+  sent.length = 0;
   await member('new').fetch(version);
   return { sent, stored: await archiveBytes(join(directory.path, 'new'), version) };
 }

@@ -241,6 +241,7 @@ export class OneNode {
           metrics: () => Promise.resolve('systole_quorate 1\n'),
           timeZone: 'UTC',
           inputs: this.inputs,
+          state: this.inputs,
           availability: () => Promise.resolve({ observed: [], services: [] }),
           standbyChecks: { reply: () => Promise.resolve(undefined) },
           addressProber: { test: () => Promise.resolve([]) },

@@ -7,10 +7,17 @@ const dayMs = 86_400_000;
 /** ACME clients renew when a third of the lifetime is left, so a warning means that a renewal has failed. */
 const expiryWarning = { ms: 14 * dayMs, shareOfLifetime: 0.2 };
 
-function behindFinding({ service, kind, node, state, version, current, awaits, problem }: VersionRow) {
+function behindFinding({ service, kind, node, state, version, current, awaits, problem, loss }: VersionRow) {
   const subject = `the current ${kind} of ${service}`;
   const task = current === undefined ? `roll back the ${kind} of ${service}` : `install ${subject}`;
   const meanwhile = `${service} uses ${node} only if no other node can run it`;
+  if (loss !== undefined)
+    return {
+      code: 'files.lost',
+      level: 'warning',
+      text: printable(`${node} is unfit for ${service}, because it has lost its files: ${loss}`),
+      advice: `${meanwhile}. Mount the disk that has them, or copy them back by running this on another node: ${sh`systole --force service publish ${service}`}`,
+    } as const;
   if (state === 'failed')
     return {
       code: 'version.failed',
@@ -36,28 +43,35 @@ function behindFinding({ service, kind, node, state, version, current, awaits, p
 }
 
 /** A publish replaces the files on all other nodes, so edits on several nodes must be merged first. */
-function driftAdvice({ service, node }: VersionRow, all: readonly VersionRow[]): string {
-  const edited = all.filter((one) => one.service === service && one.drift !== undefined).map((one) => one.node);
+function driftAdvice({ service, node, drift }: VersionRow, all: readonly VersionRow[]): string {
+  const rows = all.filter((one) => one.service === service && one.drift !== undefined && one.loss === undefined);
+  const edited = rows.map((one) => one.node);
+  const publish = sh`systole service publish ${service}`;
+  if (rows.length > 1 && drift?.digest !== undefined && rows.every((one) => one.drift?.digest === drift.digest))
+    return `${listed(edited)} have the same edits. To keep them, run this on one of those nodes: ${publish}`;
   return edited.length === 1
-    ? `to keep the local edits, run this on ${node}: ${sh`systole service publish ${service}`}. To discard them, run it with --force on another node`
+    ? `to keep the local edits, run this on ${node}: ${publish}. To discard them, run it with --force on another node`
     : `the edits on ${listed(edited)} may differ. Merge those that you want to keep on one node, and run this there: ${sh`systole --force service publish ${service}`}`;
 }
 
 function rowFindings(row: VersionRow, all: readonly VersionRow[]): readonly StatusFinding[] {
-  const { service, node, drift, saved, isChanging } = row;
-  if (isChanging === true) return [];
+  const { service, node, saved, isChanging, isIncomplete, loss } = row;
+  const drift = loss === undefined ? row.drift : undefined;
+  const missing = isIncomplete ? `. Some are missing, so ${node} takes over only as a last resort` : '';
   const more =
     drift === undefined || drift.count === drift.paths.length ? [] : [`${drift.count - drift.paths.length} more`];
   const found = [
-    behindFinding(row),
+    isChanging && loss === undefined ? undefined : behindFinding(row),
     drift &&
       ({
         code: 'files.drift',
         level: 'warning',
-        text: printable(`the files of ${service} have drifted on ${node}: ${listed([...drift.paths, ...more])}`),
+        text: printable(
+          `the files of ${service} have drifted on ${node}: ${listed([...drift.paths, ...more])}${missing}`,
+        ),
         advice: driftAdvice(row, all),
       } as const),
-    saved?.reason === 'edited'
+    saved?.reason === 'edited' && !isChanging
       ? ({
           code: 'files.replaced',
           level: 'warning',

@@ -4,7 +4,7 @@ import { sh } from '@systole/kernel';
 
 const wayBack = (service: string, kind: VersionKind): string =>
   kind === 'files'
-    ? `restore the previous files on one node, and run there: ${sh`systole service publish ${service}`}`
+    ? `run: ${sh`systole service rollback ${service}`}`
     : `deploy the previous release with: ${sh`systole service deploy ${service}`} --run INSTALL_PREVIOUS --undo INSTALL_CURRENT`;
 
 /** Undefined unless the change is part of a publish or a deploy. */

@@ -38,6 +38,8 @@ test.for<readonly [Partial<VersionRow>, readonly string[]]>([
   [{ state: 'failed', version: 'a', problem: 'no space' }, ['warning version.failed']],
   [{ state: 'updating', version: 'a', isChanging: true }, []],
   [{ drift: { paths: ['/etc/a'], count: 1 } }, ['warning files.drift']],
+  [{ drift: { paths: ['/etc/a'], count: 1 }, isChanging: true }, ['warning files.drift']],
+  [{ drift: { paths: ['/etc/a'], count: 1 }, state: 'failed', loss: 'no mount' }, ['warning files.lost']],
   [{ saved: { ...saved, reason: 'edited' } }, ['warning files.replaced']],
   [{ saved: { ...saved, reason: 'existing' } }, []],
 ])('a node that reports %j', ([changes, expected]) => {

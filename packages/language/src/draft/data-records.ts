@@ -103,12 +103,14 @@ const withMeta = <R extends Resource>(resource: R, values: Readonly<Record<strin
 /** The current versions of a service describe the nodes' disks too. Only a publish or a deploy replaces them. */
 function withVersions(live: Configuration, wanted: Configuration): Configuration {
   const versions = versionsOf(live);
-  if (versions.size === 0) return wanted;
+  if (versions.size === 0 && versionsOf(wanted).size === 0) return wanted;
+  const isRetired = (name: string, service: string): boolean =>
+    name === versionMetaNames.release && live.resources.some(({ id }) => id === service);
   const resources = wanted.resources.map((top) => {
     const meta = unconditionalValues(top.meta);
     const lost = versionKinds
       .map((kind) => [versionMetaNames[kind], versions.get(top.id)?.[kind]] as const)
-      .filter(([name, version]) => version !== undefined && meta.get(name) !== version);
+      .filter(([name, version]) => (version !== undefined || isRetired(name, top.id)) && meta.get(name) !== version);
     return lost.length === 0 ? top : withMeta(top, Object.fromEntries(lost));
   });
   return { ...wanted, resources };

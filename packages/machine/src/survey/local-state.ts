@@ -58,7 +58,7 @@ const drbdMajor = '147';
 const entriesMax = 1000;
 
 /** Processes exit, and files disappear, while they are inspected. */
-const ifPresent = <T>(result: Promise<T>): Promise<T | undefined> =>
+export const ifPresent = <T>(result: Promise<T>): Promise<T | undefined> =>
   result.catch(ignoreCodes('ENOENT', 'ENOTDIR', 'ESRCH', 'EACCES', 'ELOOP', 'ENAMETOOLONG'));
 
 export const readMounts = async (): Promise<readonly Mount[]> =>
@@ -223,7 +223,7 @@ async function filesOpenForWriting(pid: number, search: Search): Promise<readonl
   return files;
 }
 
-const allProcesses = async (): Promise<readonly number[]> =>
+export const allProcesses = async (): Promise<readonly number[]> =>
   (await readdir('/proc')).map(Number).filter(Number.isInteger);
 
 /** The processes in each systemd unit or slice, by its name. */

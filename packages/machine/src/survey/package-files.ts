@@ -9,7 +9,7 @@ export interface PackageFiles {
 }
 
 /** What the program has printed. It is missing on other distributions, and exits with 1 if any of the files is in no package. */
-const outputOf = (program: string, ...args: readonly string[]): Promise<string> =>
+export const packageToolOutput = (program: string, ...args: readonly string[]): Promise<string> =>
   runFile(program, args, { timeout: inspectionMs }).then(
     ({ stdout }) => stdout,
     (error: { readonly code?: unknown; readonly stdout?: string }) =>
@@ -19,15 +19,19 @@ const outputOf = (program: string, ...args: readonly string[]): Promise<string> 
 /** Also finds the package of a unit whose file has been overridden in /etc. */
 export async function packageOfUnit(unitFile: string): Promise<PackageFiles | undefined> {
   const paths = ['/lib', '/usr/lib'].map((prefix) => `${prefix}/systemd/system/${basename(unitFile)}`);
-  const deb = /^([a-z\d][a-z\d.+-]+)(?::\w+)?[:,] /mu.exec(await outputOf('dpkg-query', '--search', ...paths))?.[1];
+  const deb = /^([a-z\d][a-z\d.+-]+)(?::\w+)?[:,] /mu.exec(
+    await packageToolOutput('dpkg-query', '--search', ...paths),
+  )?.[1];
   if (deb !== undefined) {
     // oxlint-disable-next-line no-template-curly-in-string -- dpkg's own syntax
-    const list = await outputOf('dpkg-query', '--show', '--showformat=${Conffiles}\n', deb);
+    const list = await packageToolOutput('dpkg-query', '--show', '--showformat=${Conffiles}\n', deb);
     return { name: deb, configuration: [...list.matchAll(/^ (\/.+) \w{32}$/gmu)].map(([, path = '']) => path) };
   }
-  const rpm = /^name=(.+)$/mu.exec(await outputOf('rpm', '-qf', '--queryformat=name=%{NAME}\n', ...paths))?.[1];
+  const rpm = /^name=(.+)$/mu.exec(
+    await packageToolOutput('rpm', '-qf', '--queryformat=name=%{NAME}\n', ...paths),
+  )?.[1];
   if (rpm === undefined) return undefined;
-  return { name: rpm, configuration: (await outputOf('rpm', '-qc', rpm)).match(/^\/.+$/gmu) ?? [] };
+  return { name: rpm, configuration: (await packageToolOutput('rpm', '-qc', rpm)).match(/^\/.+$/gmu) ?? [] };
 }
 
 /** Packages put files here to configure other programs, which do not affect whether the service starts. */

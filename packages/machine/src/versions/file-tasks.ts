@@ -1,44 +1,28 @@
-/** Creates, installs and undoes the versions of a service's files on this machine. */
-import { hash } from 'node:crypto';
-import { readFile, realpath } from 'node:fs/promises';
-import { dirname, join, normalize, resolve } from 'node:path';
+/** Installs and undoes the versions of a service's files on this machine. */
+import { realpath, stat } from 'node:fs/promises';
+import { join } from 'node:path';
 import process from 'node:process';
-import type { NewVersion } from '@systole/api';
-import type { SavedFiles, VersionReport } from '@systole/cib';
-import { ignoreCodes, listed } from '@systole/kernel';
-import type { FilesInstallation, NewFiles, VersionOf } from '@systole/procedures/task';
+import type { SavedFiles } from '@systole/cib';
+import type { FilesInstallation, VersionOf } from '@systole/procedures/task';
 import {
   differencesOf,
   emptyTree,
+  type FileChange,
   type FileTree,
   isCovered,
-  nextTree,
-  outermostOf,
+  isSameEntry,
   planInstall,
   treeBefore,
 } from '@systole/services/versions/file-tree';
+import { ifPresent } from '../survey/local-state.ts';
 import { parentsOf } from '../system/parents.ts';
 import { reloadUnits } from '../system/systemctl.ts';
-import {
-  archiveDirectory,
-  needArchive,
-  packArchive,
-  readArchive,
-  storeArchive,
-  unpackArchive,
-  versionOf,
-} from './archives.ts';
-import { applyChanges, ownerOf, readParents, readTree } from './disk-tree.ts';
-
-/** The report of a node is stored in the CIB. */
-const listedPathsMax = 5;
-
-/** They identify the machine or the node, so no root may contain them. */
-const ownFiles = ['/etc/passwd', '/etc/shadow', '/etc/hostname', '/etc/machine-id', '/etc/fstab'];
-/** No root may be in them either. */
-const ownDirectories = ['/etc/systole', '/proc', '/sys', '/dev', '/run'];
-/** Packages install these on every node. */
-const packaged = ['/usr', '/lib', '/bin', '/sbin', '/dev', '/run', '/var/log', '/etc/alternatives'];
+import { needArchive, type PublishedFiles, readArchive, readNote, storeNote } from './archives.ts';
+import { applyChanges, ownerOf, readTree } from './disk-tree.ts';
+import { lossOf } from './drift.ts';
+import { packagingOf } from './packaged-files.ts';
+import { programDataAmong } from './program-data.ts';
+import { somePaths } from './some-paths.ts';
 
 export const isUnitFile = (path: string): boolean =>
   /^(?:\/etc|(?:\/usr(?:\/local)?)?\/lib)\/systemd\/system\//.test(path);
@@ -46,6 +30,8 @@ export const isUnitFile = (path: string): boolean =>
 export interface FilesOutcome {
   /** The paths that differ from what a running instance has read. */
   readonly changed: readonly string[];
+  /** The instance need not even be reloaded. */
+  readonly isLoaded?: true;
   readonly saved?: SavedFiles;
 }
 
@@ -56,74 +42,79 @@ interface Snapshot {
   readonly edits: readonly string[];
 }
 
-const some = (paths: readonly string[]): string =>
-  listed([
-    ...paths.slice(0, listedPathsMax),
-    ...(paths.length > listedPathsMax ? [`${paths.length - listedPathsMax} more`] : []),
-  ]);
-
 const treeOf = async (state: string, version: string | undefined): Promise<FileTree> =>
   (await readArchive(state, version))?.files ?? emptyTree;
 
-function needAllowed(root: string, state: string): void {
-  const directories = [...ownDirectories, state];
-  if (root !== normalize(root)) throw new Error(`${root} is not a plain path; specify ${normalize(root)}`);
-  const own = root === '/' ? root : [...ownFiles, ...directories].find((path) => isCovered(path, [root]));
-  if (own !== undefined || isCovered(root, directories))
-    throw new Error(
-      `${root} cannot be published, because ${own ?? 'it'} is specific to each node; list only the service's own files`,
-    );
-}
+const replacedBy = (changes: readonly FileChange[]): readonly string[] =>
+  changes.flatMap(({ path, replaces }) => (replaces === undefined ? [] : path));
 
-function linkWarnings({ roots, entries }: FileTree, changes: NewVersion['changes']): readonly string[] {
-  const leaving = changes.flatMap(({ path }) => {
-    const { type, content = '' } = entries[path] ?? {};
-    const target = resolve(dirname(path), content);
-    return type === 'link' && !isCovered(target, [...roots, ...packaged]) ? `${path} → ${target}` : [];
-  });
-  return leaving.length === 0
-    ? []
-    : [`the targets of these links are not copied, unless you add them to --files: ${some(leaving)}`];
-}
-
-export async function createFiles(state: string, request: NewFiles): Promise<NewVersion> {
-  const { paths, read, current, replacesEdits = false, isDryRun } = request;
-  const roots = outermostOf(paths);
-  for (const root of roots) needAllowed(root, state);
-  const previous = (await readArchive(state, current))?.files;
-  if (previous === undefined && !roots.every((root) => isCovered(root, read)))
-    throw new Error('this node does not have the current version yet; see systole status');
-  const disk = await readTree(roots);
-  const missing = read.find(
-    (path) => disk.entries[path] === undefined && (roots.includes(path) || !previous?.entries[path]),
-  );
-  if (missing !== undefined)
-    throw new Error(`${missing} does not exist; run the command on the node that has the files`);
-  const tree = nextTree(previous ?? emptyTree, disk, read);
-  const files = { ...tree, parents: await readParents(roots), replacesEdits };
-  const bytes = packArchive({ files });
-  if (!isDryRun) await storeArchive(state, bytes);
-  const changes = differencesOf(previous ?? emptyTree, tree);
-  const digest = hash('sha256', JSON.stringify([current, files]));
-  return { version: versionOf(bytes), changes, warnings: linkWarnings(tree, changes), digest };
-}
-
-/** @throws Error if the installation could not finish. */
+/** @throws Error if the installation could not finish, or would write into a missing mount or over a program's data. */
 async function planned(state: string, { version, from, isMixed }: FilesInstallation) {
   const [previous, files] = [await treeOf(state, from), await needArchive(state, version, 'files')];
   const disk = await readTree(files.roots);
-  const changes = planInstall(disk, previous, files, files.replacesEdits || isMixed);
+  const replacesEdits = files.replacesEdits || isMixed;
+  const loss = replacesEdits ? undefined : await lossOf(previous, disk, (path) => files.entries[path] === undefined);
+  if (loss !== undefined) throw new Error(loss);
+  const changes = planInstall(disk, previous, files, replacesEdits);
   for (const { path, entry } of changes) if (entry !== undefined) await ownerOf(path, entry);
+  const data = await programDataAmong(disk, replacedBy(changes));
+  if (data.length > 0)
+    throw new Error(
+      `${somePaths(data)} would be replaced, but has a program's data. Move it out of the paths of --files`,
+    );
   return { previous, files, disk, changes };
 }
 
-/** @throws Error if the version would replace a local edit without `--force`. */
+/** The replaced files whose content is neither a published version nor a package's own, so that it would be lost. */
+async function foreignFiles(
+  state: string,
+  files: PublishedFiles,
+  disk: FileTree,
+  changes: readonly FileChange[],
+): Promise<readonly FileChange[]> {
+  const hasContent = ({ entries }: FileTree, path: string): boolean =>
+    entries[path]?.type === disk.entries[path]?.type && entries[path]?.content === disk.entries[path]?.content;
+  // Before the first version of a path, only contents count. Afterwards, a different mode or owner is an edit too.
+  const isIn = (tree: FileTree, { path, replaces }: FileChange): boolean =>
+    replaces === 'edited' ? isSameEntry(tree.entries[path], disk.entries[path]) : hasContent(tree, path);
+  let foreign = changes.filter(
+    (one) =>
+      one.replaces === 'edited' ||
+      (one.replaces === 'existing' && disk.entries[one.path]?.type !== 'directory' && !isIn(files, one)),
+  );
+  for (const { version } of files.earlier ?? []) {
+    const tree = foreign.length === 0 ? emptyTree : await treeOf(state, version);
+    foreign = foreign.filter((one) => !isIn(tree, one));
+  }
+  const packaging = await packagingOf(disk, replacedBy(foreign));
+  return foreign.filter(({ path, replaces }) =>
+    replaces === 'edited' ? packaging.get(path) !== 'installed' : !packaging.has(path),
+  );
+}
+
+/** @throws Error if, without `--force`, the version would replace a foreign file, or leave a link without its target. */
 export async function rehearseFiles(state: string, installation: FilesInstallation): Promise<void> {
-  const { files, changes } = await planned(state, installation);
-  const edits = changes.flatMap(({ path, replaces }) => (replaces === 'edited' ? path : []));
-  if (edits.length > 0 && !files.replacesEdits)
+  const { files, disk, changes } = await planned(state, installation);
+  if (files.replacesEdits) return;
+  const foreign = await foreignFiles(state, files, disk, changes);
+  const edits = replacedBy(foreign.filter(({ replaces }) => replaces === 'edited'));
+  if (edits.length > 0)
     throw new Error(
-      `local edits of ${some(edits)} would be overwritten. Merge them, or use --force, which keeps a copy`,
+      `local edits of ${somePaths(edits)} would be overwritten. Merge them, or use --force, which keeps a copy`,
+    );
+  if (files.replacesExisting === true) return;
+  if (foreign.length > 0)
+    throw new Error(
+      `${somePaths(replacedBy(foreign))} would be replaced or deleted, but did not come from a package or a publish. Run the command on the node that has the right files, or use --force, which keeps a copy`,
+    );
+  // In a dry run, another service of the same stack file may have yet to publish the targets.
+  if (!installation.isTrial) return;
+  const broken: string[] = [];
+  for (const [link, target] of Object.entries(files.targets ?? {}))
+    if ((await ifPresent(stat(target))) === undefined) broken.push(`${link} → ${target}`);
+  if (broken.length > 0)
+    throw new Error(
+      `the targets of these links do not exist: ${somePaths(broken)}. Install them, add them to --files, or use --force`,
     );
 }
 
@@ -152,13 +143,6 @@ async function saveCopies(
   return { saved: { directory, reason, version } };
 }
 
-const snapshotName = (version: string): string => `${version}.before`;
-
-async function readSnapshot(state: string, version: string): Promise<Snapshot | undefined> {
-  const bytes = await readFile(join(archiveDirectory(state), snapshotName(version))).catch(ignoreCodes('ENOENT'));
-  return bytes && unpackArchive<Snapshot>(bytes);
-}
-
 async function outcomeOf(changed: readonly string[], copies: Pick<FilesOutcome, 'saved'>): Promise<FilesOutcome> {
   if (changed.some(isUnitFile)) await reloadUnits();
   return { changed: [...new Set(changed)], ...copies };
@@ -167,15 +151,17 @@ async function outcomeOf(changed: readonly string[], copies: Pick<FilesOutcome, 
 export async function installFiles(state: string, installation: FilesInstallation): Promise<FilesOutcome> {
   const { version, isTrial } = installation;
   const { previous, files, disk, changes } = await planned(state, installation);
-  if (isTrial && (await readSnapshot(state, version)) === undefined) {
-    const before = treeBefore(disk, previous, files);
+  if (isTrial && (await readNote(state, version, 'before')) === undefined) {
+    const before = files.isAdopted ? disk : treeBefore(disk, previous, files);
     const snapshot: Snapshot = { before, edits: differencesOf(before, disk).map(({ path }) => path) };
-    await storeArchive(state, packArchive(snapshot), snapshotName(version));
+    await storeNote(state, version, 'before', snapshot);
   }
-  const replaced = changes.flatMap(({ path, replaces }) => (replaces === undefined ? [] : path));
-  const reason = changes.some(({ replaces }) => replaces === 'edited') ? 'edited' : 'existing';
-  const copies = await saveCopies(state, installation, disk, replaced, reason);
+  const foreign = await foreignFiles(state, files, disk, changes);
+  // The operator has not confirmed what a node replaces when it catches up.
+  const reason = foreign.some(({ replaces }) => replaces === 'edited' || !isTrial) ? 'edited' : 'existing';
+  const copies = await saveCopies(state, installation, disk, replacedBy(changes), reason);
   await applyChanges(installation.service, changes, files.roots, files.parents);
+  if (files.isAdopted && changes.length === 0) return { changed: [], isLoaded: true };
   const published = differencesOf(previous, files).filter(({ path }) => isCovered(path, previous.roots));
   return await outcomeOf(
     [...changes, ...published].map(({ path }) => path),
@@ -183,30 +169,21 @@ export async function installFiles(state: string, installation: FilesInstallatio
   );
 }
 
-/** Undefined if the installation had not begun. */
+/** Undefined if the installation had not begun. What a program has written since then stays. */
 export async function undoFiles(state: string, subject: VersionOf): Promise<FilesOutcome | undefined> {
-  const snapshot = await readSnapshot(state, subject.version);
+  const snapshot = await readNote<Snapshot>(state, subject.version, 'before');
   if (snapshot === undefined) return undefined;
   const { before, edits } = snapshot;
   const [files, disk] = [await needArchive(state, subject.version, 'files'), await readTree(before.roots)];
-  const changes = planInstall(disk, files, before, false);
+  const all = planInstall(disk, files, before, false);
+  const data = await programDataAmong(disk, replacedBy(all));
+  const changes = all.filter(({ path }) => !data.some((one) => isCovered(one, [path])));
   const lost = changes.flatMap(({ path, replaces }) => (replaces !== undefined || edits.includes(path) ? path : []));
   const copies = await saveCopies(state, subject, disk, lost, 'rejected');
   await applyChanges(subject.service, changes, before.roots);
+  if (files.isAdopted && changes.length === 0) return { changed: [], isLoaded: true };
   return await outcomeOf(
     differencesOf(files, before).map(({ path }) => path),
     copies,
   );
-}
-
-export async function findDrift(
-  state: string,
-  version: string,
-): Promise<{ roots: readonly string[]; drift?: VersionReport['drift'] }> {
-  const files = await needArchive(state, version, 'files');
-  const paths = outermostOf(differencesOf(files, await readTree(files.roots)).map(({ path }) => path));
-  return {
-    roots: files.roots,
-    ...(paths.length > 0 && { drift: { paths: paths.slice(0, listedPathsMax), count: paths.length } }),
-  };
 }

@@ -1,33 +1,32 @@
 /** Runs the commands of a release on this machine. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { open, readFile } from 'node:fs/promises';
+import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatDuration } from '@systole/kernel';
 import type { ReleaseCommand } from '@systole/procedures/task';
 import { parseHealthCheck } from '@systole/ra/health-check-attribute';
-import { releaseCommandTimeoutMs } from '@systole/services/versions/rollouts';
+import { releaseCommandTimeoutMs, releaseLogName } from '@systole/services/versions/rollouts';
 import { type RunFailure, runFile } from '../system/run-file.ts';
 import { needArchive } from './archives.ts';
+import { recordingChanges } from './drift.ts';
 
 /** For one attempt of a test. */
 const testTimeoutMs = 120_000;
 /** A service without a health check may need a moment after its start, so a test is repeated for this long. */
 const warmUpMs = 10_000;
 const testEveryMs = 1000;
-const quotedLinesMax = 3;
-const quotedCharactersMax = 400;
 /** The exit status of `timeout`. */
 const timedOut = 124;
 
 /**
- * Returns why the command has failed. The lock makes it wait for one that an earlier daemon has left running. The output goes to a
+ * Returns why the command has failed, without its output, which may contain secrets. The lock makes it wait for one that an earlier daemon has left running. The output goes to a
  * file, because a process that the command leaves behind would keep a pipe open.
  */
 async function failureOf(state: string, { service, step }: ReleaseCommand, command: string, timeoutMs: number) {
-  const path = join(state, `deploy-${service}-${step}.log`);
+  const path = join(state, releaseLogName(service, step));
   await using log = await open(path, 'w', 0o600);
   // Every user can read the arguments of a process. A release that counts as installed must survive a power cut.
   const script = `(umask 022; eval "$_0")${step === 'test' ? '' : ' && sync'}`;
@@ -39,13 +38,11 @@ async function failureOf(state: string, { service, step }: ReleaseCommand, comma
   });
   const [code, signal] = (await once(child, 'exit')) as [number | null, string | null];
   if (code === 0) return undefined;
-  const lines = (await readFile(path, 'utf8')).split('\n').filter((line) => line.trim() !== '');
-  const output = lines.slice(-quotedLinesMax).join('; ').slice(-quotedCharactersMax);
   const ending =
     code === timedOut
       ? `timed out after ${formatDuration(timeoutMs)}`
       : `failed with ${signal ?? `exit status ${code}`}`;
-  return `--${step} ${ending}${output === '' ? '' : `: "${output}" (see ${path})`}`;
+  return `--${step} ${ending} (see ${path})`;
 }
 
 async function checkFailureOf({ healthCheck }: ReleaseCommand, target: string): Promise<string | undefined> {
@@ -69,11 +66,17 @@ async function testFailureOf(state: string, request: ReleaseCommand, test: strin
 }
 
 /** @throws Error if the command fails. */
-export async function runRelease(state: string, request: ReleaseCommand): Promise<void> {
-  const command = (await needArchive(state, request.version, 'release'))[request.step];
-  if (command === undefined) return;
-  const failure = await (request.step === 'test'
-    ? testFailureOf(state, request, command)
-    : failureOf(state, request, command, releaseCommandTimeoutMs));
-  if (failure !== undefined) throw new Error(failure);
+export async function runRelease(state: string, given: ReleaseCommand): Promise<void> {
+  const { version, step, files } = given;
+  const { [step]: command, services = [] } = await needArchive(state, version, 'release');
+  // The first service of a release is the one that is tested, and that has the logs.
+  const request = { ...given, service: services[0] ?? given.service };
+  if (command === undefined || (step === 'test' && request.service !== given.service)) return;
+  const run = async (): Promise<void> => {
+    const failure = await (step === 'test'
+      ? testFailureOf(state, request, command)
+      : failureOf(state, request, command, releaseCommandTimeoutMs));
+    if (failure !== undefined) throw new Error(failure);
+  };
+  await recordingChanges(state, step === 'test' ? [] : files, run);
 }

@@ -1,31 +1,11 @@
 /** Publishing, installing and undoing files on a real file system. One directory stands for each node's disk in turn. */
-import { mkdtempDisposable, realpath } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { runFile } from '../../src/system/run-file.ts';
 import { packArchive, storeArchive, versionOf } from '../../src/versions/archives.ts';
-import { createFiles, findDrift, installFiles, rehearseFiles, undoFiles } from '../../src/versions/file-tasks.ts';
+import { findDrift } from '../../src/versions/drift.ts';
+import { installFiles, rehearseFiles, undoFiles } from '../../src/versions/file-tasks.ts';
 import { runRelease } from '../../src/versions/release-tasks.ts';
-
-async function machine() {
-  const directory = await mkdtempDisposable(join(await realpath(tmpdir()), 'versions-'));
-  const [state, root] = [join(directory.path, 'state'), join(directory.path, 'etc/app')];
-  const sh = async (script: string): Promise<string> =>
-    (await runFile('sh', ['-ec', script], { cwd: directory.path })).stdout.trim();
-  const publish = (current?: string) => createFiles(state, { paths: [root], read: [root], current, isDryRun: false });
-  const installation = (version: string, from?: string) => ({
-    service: 'app',
-    version,
-    from,
-    isTrial: true,
-    isMixed: false,
-  });
-  await sh(
-    'mkdir -p etc/app/keys outside; echo 1 >etc/app/conf; echo k >etc/app/keys/1; chmod 600 etc/app/keys/1; chmod 710 etc/app/keys etc; ln -s keys/1 etc/app/key',
-  );
-  return { state, root, sh, publish, installation, [Symbol.asyncDispose]: () => directory.remove() };
-}
+import { machine } from './machine.ts';
 
 const listing = "find etc -printf '%p %y %m %l\\n' | sort; cat etc/app/conf";
 
@@ -37,7 +17,7 @@ test('a fresh machine gets the files with their modes, links and parents', async
   expect(await own.sh(listing)).toBe(expected);
   expect((await findDrift(own.state, version)).drift).toBeUndefined();
   await own.sh('touch etc/app/.certbot.lock; chmod 644 etc/app/keys/1');
-  expect((await findDrift(own.state, version)).drift).toEqual({ paths: [`${own.root}/keys/1`], count: 1 });
+  expect((await findDrift(own.state, version)).drift).toMatchObject({ paths: [`${own.root}/keys/1`], count: 1 });
 });
 
 test('the digest of a version changes only with its files', async () => {
@@ -53,9 +33,8 @@ test('a link is neither read nor written through', async () => {
   await using own = await machine();
   const { version } = await own.publish();
   await own.sh('echo mine >outside/1; echo other >outside/2; rm -r etc/app/keys; ln -s ../../outside etc/app/keys');
-  const linked = await own.publish(version);
+  const linked = await own.publish(version, { replacesEdits: true });
   expect(linked.changes.map(({ change }) => change)).toEqual(['changed', 'removed']);
-  expect(linked.warnings.join()).toContain('are not copied');
   await installFiles(own.state, own.installation(version));
   expect(await own.sh('cat outside/* etc/app/key')).toBe('mine\nother\nk');
   await undoFiles(own.state, { service: 'app', version });
@@ -91,7 +70,7 @@ test('services that install into one directory concurrently keep their own conte
     services.map(async (service) => {
       await own.sh(`echo ${service} >etc/app/${service}`);
       const paths = [join(own.root, service)];
-      const { version } = await createFiles(own.state, { paths, read: paths, current: undefined, isDryRun: false });
+      const { version } = await own.publish(undefined, { paths, read: paths });
       return { ...own.installation(version), service, isTrial: false };
     }),
   );
@@ -128,8 +107,7 @@ test('the publishing node returns to the previous version, and keeps the rejecte
 
 test('data, missing paths and the files of a node are refused', async () => {
   await using own = await machine();
-  const create = (path: string) =>
-    createFiles(own.state, { paths: [path], read: [path], current: undefined, isDryRun: true });
+  const create = (path: string) => own.publish(undefined, { paths: [path], read: [path] });
   await expect(create(`${own.root}/none`)).rejects.toThrow('does not exist');
   await expect(create(join(own.state, 'versions'))).rejects.toThrow('specific to each node');
   await expect(create(join(own.state, '..'))).rejects.toThrow('specific to each node');
@@ -137,15 +115,27 @@ test('data, missing paths and the files of a node are refused', async () => {
   await expect(create(own.root)).rejects.toThrow('--data');
 });
 
-test('a command that fails is quoted, and one that leaves a process behind ends', async () => {
+test('the output of a command that fails stays in its log, and one that leaves a process behind ends', async () => {
   await using own = await machine();
   const bytes = packArchive({
     release: { run: 'echo "no $SYSTOLE_SERVICE"; exit 3', undo: 'true', test: 'sleep 5 &' },
   });
   await storeArchive(own.state, bytes);
-  const subject = { service: 'app', version: versionOf(bytes), healthCheck: '' };
+  const subject = { service: 'app', version: versionOf(bytes), healthCheck: '', files: [] };
   await expect(runRelease(own.state, { ...subject, step: 'run' })).rejects.toThrow(
-    '--run failed with exit status 3: "no app"',
+    new Error(`--run failed with exit status 3 (see ${own.state}/deploy-app-run.log)`),
   );
+  expect(await own.sh('cat state/deploy-app-run.log')).toBe('no app');
   await expect(runRelease(own.state, { ...subject, step: 'test' })).resolves.toBeUndefined();
+});
+
+test('only the first service of a release is tested', async () => {
+  await using own = await machine();
+  const bytes = packArchive({ release: { run: ':', undo: ':', test: 'echo tested', services: ['web', 'worker'] } });
+  await storeArchive(own.state, bytes);
+  const subject = { version: versionOf(bytes), healthCheck: '', files: [], step: 'test' } as const;
+  await runRelease(own.state, { ...subject, service: 'worker' });
+  expect(await own.sh('ls state')).toBe('versions');
+  await runRelease(own.state, { ...subject, service: 'web' });
+  expect(await own.sh('cat state/deploy-web-test.log')).toBe('tested');
 });

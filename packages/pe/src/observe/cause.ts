@@ -15,6 +15,7 @@ const texts = {
   displaced: 'it can no longer run there',
   restarting: 'it is being restarted there',
   updatingVersion: 'that node is still installing its current files or release',
+  deployingElsewhere: 'a deploy is replacing its release on the node that was running it',
   oldVersion: 'that node lacks its current files or release',
   disabled: 'it is disabled',
   removed: 'it is no longer configured',

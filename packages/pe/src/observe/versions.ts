@@ -10,6 +10,10 @@ function versionedIn({ cib, nodes }: ClusterState): ReadonlySet<string> {
   return new Set([...versionsOf(cib.configuration).keys(), ...reported]);
 }
 
+/** The nodes on which a deploy is replacing the release of the running instance. */
+export const keepersOf = ({ configId }: Instance, nodes: readonly Node[]): readonly Node[] =>
+  nodes.filter(({ attributes }) => readFact(attributes, nodeFacts.versions, configId)?.release?.keepsInstance === true);
+
 /** Undefined if the service has no versions. A remote node never gets any. */
 export function fitnessIn(state: ClusterState, { configId }: Instance): ((node: Node) => Fitness) | undefined {
   if (!versionedServices.getOrInsertComputed(state, versionedIn).has(configId)) return undefined;

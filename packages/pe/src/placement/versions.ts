@@ -14,7 +14,7 @@ import {
   topOf,
 } from '../observe/cluster-state.ts';
 import { isServing } from '../observe/hot-standby.ts';
-import { fitnessIn } from '../observe/versions.ts';
+import { fitnessIn, keepersOf } from '../observe/versions.ts';
 import type { Board } from './board.ts';
 import type { ScoreSheet } from './score-sheet.ts';
 
@@ -57,7 +57,14 @@ export function withCurrentVersions(
   const fitnessOn = cloneOf(instance) === undefined ? fitnessIn(state, topOf(instance, true)) : undefined;
   if (fitnessOn === undefined || !instance.isManaged) return scores;
   const usable = board.available.filter((node) => scores.on(node) >= 0);
-  return banningStarts(scores, fitnessOn, usable, (node) => staysOn(instance, node, fitnessOn(node)));
+  const stays = (node: Node): boolean => staysOn(instance, node, fitnessOn(node));
+  // An installer that stops the program causes no failover, and neither does a release that is about to be undone.
+  const keepers = keepersOf(topOf(instance, true), board.available);
+  const kept = scores.banning(
+    () => ({ type: 'status', reason: { type: 'deployingElsewhere' } }),
+    (node) => keepers.length > 0 && !keepers.includes(node) && !stays(node),
+  );
+  return banningStarts(kept, fitnessOn, usable, stays);
 }
 
 /** For an instance of a clone. A running one stops if its update has failed, and a current one is serving. */

@@ -2,7 +2,7 @@
 import type { FilesToPublish, Installation } from '@systole/api';
 import { defined } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
-import type { RolloutPlan } from '../steps/rollout.ts';
+import type { RolloutPlan } from '../steps/rollout-plan.ts';
 import { isCovered, outermostOf } from '../versions/file-tree.ts';
 import type { Definition } from './options.ts';
 import type { Surveys } from './preflight.ts';

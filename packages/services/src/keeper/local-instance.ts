@@ -64,6 +64,7 @@ const absentInstance: LocalInstance = {
   isEligible: () => true,
   isManaged: () => true,
   isServing: () => false,
+  hasClients: () => false,
   awaitsRelief: () => false,
   hasProblems: () => false,
   mayRestart: () => false,
@@ -117,12 +118,15 @@ export function localInstance(cib: Cib, state: () => ClusterState, self: string,
         .filter(isPrimitive)
         .every(({ definition }) => definition.settings.isManaged),
     isServing: () => copiesOf(state(), service).some(({ node, isServing }) => node === self && isServing),
+    hasClients: () => (service.isCloned ? holdersOf(state(), service).includes(self) : runs.length > 0),
     awaitsRelief: () => {
       if (!service.isCloned || runs.length === 0) return false;
       const others = copiesOf(state(), service).filter(
         ({ node, isAvailable, isActive }) => node !== self && isAvailable && (isActive || isCurrentOn(node)),
       );
-      const hasClients = holdersOf(state(), service).includes(self) || others.every(({ isServing }) => !isServing);
+      // An address that is moving away counts until it has been stopped here.
+      const isHolder = holdersOf(state(), service).includes(self) || runsOn(cib, self, service.followers).length > 0;
+      const hasClients = isHolder || others.every(({ isServing }) => !isServing);
       return hasClients && others.some(({ isServing, hasFailed }) => isServing || !hasFailed);
     },
     hasProblems: () => {

@@ -1,6 +1,7 @@
 /** Runs the keepers of all services on one node: what the node publishes, and which actions it begins. */
 import {
   type Cib,
+  type Drift,
   type FactRequest,
   factUpdate,
   nodeFacts,
@@ -17,7 +18,14 @@ import type { ClusterState } from '@systole/pe';
 import { stateOf } from '@systole/procedures/services';
 import { rolloutsIn } from '../versions/rollouts.ts';
 import { localInstance } from './local-instance.ts';
-import { type ActionResult, type Demand, type Installed, type VersionAction, VersionKeeper } from './version-keeper.ts';
+import {
+  type ActionResult,
+  changesMachine,
+  type Demand,
+  type Installed,
+  type VersionAction,
+  VersionKeeper,
+} from './version-keeper.ts';
 
 export interface View {
   /** It must say whether the cluster has quorum. */
@@ -32,7 +40,32 @@ export interface Subject {
   readonly kind: VersionKind;
 }
 
-export type Work = Subject & { readonly action: VersionAction };
+export interface Work extends Subject {
+  readonly action: VersionAction;
+  /** The other services of the same release. Its command runs once for all of them. */
+  readonly partners?: readonly Work[];
+  /** Another service of the same release has installed it already. */
+  readonly isRedundant?: true;
+}
+
+const withPartners = (work: Work): readonly Work[] => [work, ...(work.partners ?? [])];
+
+/** A command of a release begins when every service that needs it is ready for it. */
+function joined(ready: readonly Work[], intents: ReadonlyMap<string, string | undefined>): readonly Work[] {
+  const commands = ready.filter(({ kind, action }) => kind === 'release' && changesMachine(action));
+  const groups = [...Map.groupBy(commands, ({ service }) => intents.get(service))].flatMap(
+    ([intent, [first, ...partners]]) => {
+      const isComplete =
+        intents
+          .values()
+          .filter((one) => one === intent)
+          .toArray().length ===
+        1 + partners.length;
+      return first !== undefined && isComplete ? { ...first, ...(partners.length > 0 && { partners }) } : [];
+    },
+  );
+  return [...ready.filter((one) => !commands.includes(one)), ...groups];
+}
 
 /** By `SERVICE KIND`. */
 export type InstalledVersions = Readonly<Record<string, Installed>>;
@@ -42,7 +75,7 @@ export class NodeKeeper {
   readonly #keepers = new Map<string, VersionKeeper>();
   /** The services with an action in progress. */
   readonly #busy = new Set<string>();
-  readonly #drift = new Map<string, { readonly version: string; readonly drift: VersionReport['drift'] }>();
+  readonly #drift = new Map<string, { readonly version: string; readonly drift: Drift }>();
 
   constructor(self: string, installed: InstalledVersions) {
     this.#self = self;
@@ -90,18 +123,26 @@ export class NodeKeeper {
     const reports = decisions.map(({ service, kinds }): readonly [string, VersionReports] => [
       service,
       Object.fromEntries(
-        kinds.flatMap(({ kind, report }) => (report ? [[kind, this.#withDrift(service, kind, report)]] : [])),
+        kinds.flatMap(({ kind, report }) =>
+          report ? [[kind, this.#withDrift({ service, kind }, report, demandOf)]] : [],
+        ),
       ),
     ]);
     const update = factUpdate(cib, this.#self, statedFor(nodeFacts.versions, reports));
     // Until the node has joined, the CIB does not show what it is running.
     const hasJoined = cib.status.nodes.some(({ id, name = id, join }) => name === this.#self && join === 'member');
-    const work = decisions.flatMap(({ service, kinds }) => {
+    const ready = decisions.flatMap(({ service, kinds }): Work | readonly Work[] => {
       const { kind, action } = kinds.find((one) => one.action !== undefined) ?? {};
       const isAnnounced = update?.values[nodeFacts.versions.name + service] === undefined;
       return kind && action && hasJoined && isAnnounced && !this.#busy.has(service) ? { service, kind, action } : [];
     });
-    for (const one of work) {
+    const intents = new Map(
+      decisions.map(({ service, kinds }) => [service, kinds.find(({ kind }) => kind === 'release')?.intent]),
+    );
+    const work = joined(ready, intents).map((one) =>
+      this.#isRedundant(one) ? { ...one, isRedundant: true as const } : one,
+    );
+    for (const one of work.flatMap(withPartners)) {
       this.#busy.add(one.service);
       this.#keeper(one).begin(one.action, demandOf(one));
     }
@@ -110,21 +151,28 @@ export class NodeKeeper {
   }
 
   finish(work: Work, result: ActionResult, view: View): void {
-    this.#busy.delete(work.service);
-    this.#keeper(work).finish(work.action, result, this.#demands(view)(work));
+    for (const one of withPartners(work)) {
+      this.#busy.delete(one.service);
+      this.#keeper(one).finish(one.action, result, this.#demands(view)(one));
+    }
   }
 
-  /** The files that no action is changing, with their version. */
-  filesAtRest({ configuration }: Cib): readonly (Installed & { readonly service: string; readonly version: string })[] {
+  /** The files that no action is changing, with their version. `ending` is an action that has ended, but not finished. */
+  filesAtRest(
+    { configuration }: Cib,
+    ending?: Work,
+  ): readonly (Installed & { readonly service: string; readonly version: string })[] {
+    const idle = ending === undefined ? [] : withPartners(ending).map(({ service }) => service);
     return [...versionsOf(configuration)].flatMap(([service, { files }]) => {
       const { installed } = this.#keeper({ service, kind: 'files' });
       const { version, pending } = installed;
-      const isAtRest = files !== undefined && pending === undefined && !this.#busy.has(service);
+      const isAtRest =
+        files !== undefined && pending === undefined && (!this.#busy.has(service) || idle.includes(service));
       return isAtRest && version !== undefined ? { ...installed, service, version } : [];
     });
   }
 
-  noteDrift(service: string, version: string, drift: VersionReport['drift']): void {
+  noteDrift(service: string, version: string, drift: Drift): void {
     this.#drift.set(service, { version, drift });
   }
 
@@ -132,9 +180,25 @@ export class NodeKeeper {
     this.#keeper({ service, kind: 'files' }).forgetSaved();
   }
 
-  #withDrift(service: string, kind: VersionKind, report: VersionReport): VersionReport {
-    const { version, drift } = this.#drift.get(service) ?? {};
-    return kind === 'files' && version === report.version ? { ...report, ...defined({ drift }) } : report;
+  #isRedundant({ kind, action }: Work): boolean {
+    if (kind !== 'release' || action.type !== 'install' || action.isTrial) return false;
+    return this.#keepers
+      .values()
+      .some(({ installed: { version, pending } }) => version === action.version && pending === undefined);
+  }
+
+  /** A file may also be missing because it is being edited, so that alone takes no clients away. */
+  #withDrift(subject: Subject, report: VersionReport, demandOf: (subject: Subject) => Demand): VersionReport {
+    const { version, drift } = this.#drift.get(subject.service) ?? {};
+    if (subject.kind !== 'files' || version === undefined || drift === undefined || version !== report.version)
+      return report;
+    const found = { ...report, ...drift };
+    if (report.state !== 'ready' && report.state !== 'untested') return found;
+    if (drift.loss !== undefined) return { ...found, state: 'failed', problem: { version, text: drift.loss } };
+    const { rollout, instance } = demandOf(subject);
+    return drift.isIncomplete && rollout === undefined && !instance.hasClients()
+      ? { ...found, state: 'overdue' }
+      : found;
   }
 
   #keeper({ service, kind }: Subject): VersionKeeper {

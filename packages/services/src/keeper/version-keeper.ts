@@ -6,7 +6,7 @@ import type { SavedFiles, VersionKind, VersionReport, VersionState } from '@syst
 import { defined } from '@systole/kernel';
 import type { Rollout } from '../versions/rollouts.ts';
 
-/** What a node has on its disk. The host must store it before it performs an `install` or an `undo`. */
+/** What a node has on its disk. The host must store it before it performs an action that `changesMachine`. */
 export interface Installed {
   /** The last version that was installed completely. */
   readonly version?: string | undefined;
@@ -28,6 +28,8 @@ interface Trial {
   readonly before: Pick<Installed, 'version' | 'pending'>;
   /** The runs that have had the previous version since before the trial, so that an undo need not disturb them. */
   readonly untouched: readonly string[];
+  /** The progress of the release's `--once` command, which never begins a second time. */
+  readonly once?: 'begun' | 'done';
 }
 
 export interface LocalInstance {
@@ -40,6 +42,7 @@ export interface LocalInstance {
   readonly isEligible: () => boolean;
   readonly isManaged: () => boolean;
   readonly isServing: () => boolean;
+  readonly hasClients: () => boolean;
   /** Whether another node is about to take over the clients of this instance. */
   readonly awaitsRelief: () => boolean;
   /** Whether a failure or a probe keeps a program from starting here. Undefined until the service has been probed. */
@@ -59,7 +62,7 @@ export interface Demand {
 }
 
 export type VersionAction = { readonly version: string } & (
-  | { readonly type: 'fetch' | 'check' | 'reload' | 'restart' | 'cleanUp' | 'test' | 'undo' }
+  | { readonly type: 'fetch' | 'check' | 'reload' | 'restart' | 'cleanUp' | 'test' | 'undo' | 'once' }
   /** Tests whether `install` would succeed, and replace no local edit. */
   | { readonly type: 'rehearse'; readonly from: string | undefined }
   | {
@@ -70,6 +73,9 @@ export type VersionAction = { readonly version: string } & (
       readonly isMixed: boolean;
     }
 );
+
+export const changesMachine = ({ type }: VersionAction): boolean =>
+  type === 'install' || type === 'undo' || type === 'once';
 
 export interface ActionResult {
   readonly problem?: string;
@@ -94,6 +100,19 @@ interface Step {
   readonly state: VersionState;
   readonly action?: VersionAction | undefined;
   readonly awaits?: VersionReport['awaits'];
+  /** The change of the machine that is next, even if it cannot begin yet. */
+  readonly intent?: string;
+  readonly problem?: VersionReport['problem'];
+}
+
+export interface KeeperDecision {
+  /** Absent if the node has nothing to do with this kind of version. */
+  readonly report?: VersionReport;
+  readonly action?: VersionAction;
+  /** Services whose releases have the same intent share one action. */
+  readonly intent?: string;
+  /** Nothing depends on the time. */
+  readonly isSettled: boolean;
 }
 
 interface Attempt {
@@ -117,6 +136,8 @@ export class VersionKeeper {
   #awaitsReliefSince: number | undefined;
   /** A probe may have found the service broken or missing before it had its version. */
   #needsCleanUp = false;
+  /** Since when the service has been tied to this node, while a procedure replaces the release of its instance. */
+  #keptSince: number | undefined;
   #active: VersionAction | undefined;
   #purpose = '';
 
@@ -136,19 +157,23 @@ export class VersionKeeper {
     return [version, pending, trial?.version, trial?.before.version].filter((one) => one !== undefined);
   }
 
-  /** `isSettled` means that nothing depends on the time. Without a report, the node has nothing to do with this kind of version. */
-  decide(demand: Demand): { report?: VersionReport; action?: VersionAction; isSettled: boolean } {
+  decide(demand: Demand): KeeperDecision {
     const { current, rollout, now } = demand;
     if (this.#active === undefined) this.#observe(demand);
     if (current === undefined && rollout === undefined && !this.#hasWorkLeft) return { isSettled: true };
     const step = this.#step(demand);
     const isUpdating = step.state === 'updating' || step.state === 'reloading';
     this.#updatingSince = isUpdating ? (this.#updatingSince ?? now) : undefined;
+    const keepsInstance = this.#keepsInstance(step, demand);
     const isDue = (one: VersionAction): boolean => now >= (this.#attempts.get(keyOf(one))?.retryAt ?? now);
     const chores = this.#chores(demand);
     const action = this.#active === undefined ? [step.action ?? [], chores].flat().find(isDue) : undefined;
-    const isSettled = step.action === undefined && chores.length === 0 && !isUpdating && step.awaits !== 'restart';
-    return { report: this.#report(demand, step, chores), ...defined({ action }), isSettled };
+    const isWaiting = isUpdating || step.awaits === 'restart' || keepsInstance;
+    return {
+      report: { ...this.#report(demand, step, chores), ...(keepsInstance && { keepsInstance }) },
+      ...defined({ action, intent: step.intent }),
+      isSettled: step.action === undefined && chores.length === 0 && !isWaiting,
+    };
   }
 
   begin(action: VersionAction, { current, instance }: Demand): void {
@@ -156,6 +181,7 @@ export class VersionKeeper {
     const { version, pending, trial, stale = [] } = this.#installed;
     if (action.type === 'undo') this.#update({ pending: action.version });
     if (action.type === 'reload' && trial !== undefined) this.#update({ trial: { ...trial, untouched: [] } });
+    if (action.type === 'once' && trial !== undefined) this.#update({ trial: { ...trial, once: 'begun' } });
     if (action.type !== 'install') return;
     const untouched = instance.runs.filter((run) => !stale.includes(run));
     const begun = { version: action.version, base: current, before: { version, pending }, untouched };
@@ -167,11 +193,13 @@ export class VersionKeeper {
     const { trial, stale = [] } = this.#installed;
     const { runs } = demand.instance;
     this.#active = undefined;
+    if (this.#keptSince !== undefined && changesMachine(action)) this.#keptSince = demand.now;
     if (problem !== undefined || type === 'restart') return this.#postpone(action, problem, demand);
     this.#attempts.delete(keyOf(action));
     if (type === 'fetch' || type === 'rehearse' || type === 'check') this.#done.add(keyOf(action));
     if (type === 'reload') this.#update({ stale: undefined });
     if (type === 'test') this.#update({ isUntested: undefined });
+    if (type === 'once' && trial !== undefined) this.#update({ trial: { ...trial, once: 'done' } });
     if (type === 'cleanUp') this.#needsCleanUp = false;
     if (type !== 'install' && type !== 'undo') return;
     const affected = runs.filter((run) => type === 'install' || trial?.untouched.includes(run) !== true);
@@ -214,6 +242,21 @@ export class VersionKeeper {
     });
   }
 
+  /**
+   * An installer may stop the instance, and a bad release may crash it. A failover would only start the same untested release elsewhere,
+   * so the service stays here until the release has been tested or undone, or for as long as a start waits for an update.
+   */
+  #keepsInstance({ state, intent }: Step, { rollout, instance, self, now }: Demand): boolean {
+    const isRestored = state === 'ready' && instance.isRunning;
+    if (this.#kind === 'files' || rollout === undefined || isRestored) this.#keptSince = undefined;
+    else if (intent !== undefined && instance.isRunning && (rollout.nodes.includes(self) || this.#installed.trial))
+      this.#keptSince ??= now;
+    if (this.#keptSince === undefined) return false;
+    // No other node may start the release before its migration.
+    const awaitsOnce = rollout?.onceOn === self && rollout.nodes.includes(self) && state === 'updating';
+    return awaitsOnce || now - this.#keptSince < keeperTiming.startWaitMs;
+  }
+
   /** Only a member with quorum knows what has become of a trial. */
   #observe(demand: Demand): void {
     const { current, hasQuorum, instance, rollout } = demand;
@@ -238,10 +281,11 @@ export class VersionKeeper {
     if (trial !== undefined && trial.version !== wanted)
       return this.#change({ type: 'undo', version: trial.version }, demand);
     if (wanted === undefined || (version === wanted && pending === undefined))
-      return this.#load(wanted ?? version ?? '', isTrial, demand);
+      return this.#once(demand) ?? this.#load(wanted ?? version ?? '', isTrial, demand);
     if (!isTrial && this.#active === undefined && !instance.isEligible()) return { state: 'excluded' };
     const fetch = { type: 'fetch', version: wanted } as const;
-    if (!this.#done.has(keyOf(fetch))) return { state: this.#updateState(demand), action: fetch };
+    if (!this.#done.has(keyOf(fetch)))
+      return { state: this.#updateState(demand), action: fetch, intent: `install ${wanted}` };
     const isMixed = (trial === undefined ? pending : trial.before.pending) !== undefined && pending !== wanted;
     return this.#change(
       { type: 'install', version: wanted, from: this.#predecessor(demand), isTrial, isMixed },
@@ -262,12 +306,24 @@ export class VersionKeeper {
 
   /** Without quorum, the CIB may be older than the disk. Even then, half of a set of files must not stay. */
   #change(action: VersionAction, demand: Demand): Step {
-    const state = this.#updateState(demand);
-    if (this.#active !== undefined) return { state, action };
+    const [state, intent] = [this.#updateState(demand), keyOf(action)];
+    if (this.#active !== undefined) return { state, action, intent };
     if (!demand.hasQuorum && !(this.#kind === 'files' && this.#installed.pending !== undefined))
       return { state: 'overdue' };
     const mayAct = demand.instance.isManaged() && (this.#kind === 'files' || this.#isRelieved(demand));
-    return { state, action: mayAct ? action : undefined };
+    return { state, action: mayAct ? action : undefined, intent };
+  }
+
+  /** Undefined unless the instance has yet to wait for the `--once` command. */
+  #once({ self, rollout, hasQuorum }: Demand): Step | undefined {
+    const { version = '', once } = this.#installed.trial ?? {};
+    if (rollout?.onceOn !== self || rollout.version !== version || once === 'done') return undefined;
+    const action = { type: 'once', version } as const;
+    const step = { state: 'updating', intent: keyOf(action) } as const;
+    if (once === undefined || this.#active !== undefined) return { ...step, action: hasQuorum ? action : undefined };
+    const text = this.#attempts.get(keyOf(action))?.problem;
+    const interruption = { text: '--once was interrupted, and may have run partly', isInterrupted: true } as const;
+    return { ...step, problem: { version, ...(text === undefined ? interruption : { text }) } };
   }
 
   #isRelieved({ instance, now }: Demand): boolean {
@@ -334,7 +390,7 @@ export class VersionKeeper {
         trial: trial && { version: trial.version, ...defined({ base: trial.base }) },
         prepared: preparations.length === 0 ? rollout?.version : undefined,
         awaits: step.awaits,
-        problem: preparations.map(failureOf).find(Boolean) ?? failure,
+        problem: preparations.map(failureOf).find(Boolean) ?? failure ?? step.problem,
         saved,
       }),
     };

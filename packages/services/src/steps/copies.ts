@@ -72,6 +72,14 @@ export function copiesOf(state: ClusterState, { servers }: ServiceParts): readon
   });
 }
 
+/** The transition keys of the monitors on a node. A program that is started again gets new ones. */
+export const monitorsOn = (state: ClusterState, { servers }: ServiceParts, node: string): readonly string[] =>
+  servers
+    .flatMap((id) => instancesOf(state, id))
+    .flatMap(({ histories }) => histories.filter((history) => history.node.name === node))
+    .flatMap(({ observation }) => observation.current.filter(({ intervalMs }) => intervalMs > 0))
+    .flatMap(({ transitionKey }) => transitionKey ?? []);
+
 /** The other nodes that could serve the clients of `node`. An unreachable instance cannot replace a reachable one. */
 export function successorsOf(state: ClusterState, service: ServiceParts, node: string): readonly string[] {
   const unreachable = new Set(
@@ -111,6 +119,8 @@ export const activeNodeOf = (state: ClusterState, service: ServiceParts): string
 export interface Problem {
   /** The same as in `Copy.failures`. */
   readonly key: string;
+  /** That of the operation which has failed. */
+  readonly transitionKey?: string | undefined;
   readonly resource: string;
   readonly node: string;
   /** A verb phrase, such as "failed to start". */
@@ -134,6 +144,7 @@ export const problemsOf = (state: ClusterState, primitives: readonly string[]): 
       .flatMap(({ node: { name: node }, observation: { role, failures, warnings, current } }) => [
         ...failures.map(({ record, reason }) => ({
           key: keyOf(node, record),
+          transitionKey: record.transitionKey,
           resource,
           node,
           what: record.operation === 'monitor' ? 'failed after its start' : `failed to ${record.operation}`,

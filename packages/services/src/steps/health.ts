@@ -124,7 +124,7 @@ type LogEnds = NonNullable<ServiceMemory['logEnds']>;
 export const logEndsOf = (logs: Logs): LogEnds =>
   Object.fromEntries(
     logs
-      .filter(({ lines }) => !hasTimestamps(lines))
+      .filter(({ lines, isDeploy }) => !hasTimestamps(lines) && !isDeploy)
       .map(({ node, source, lines }) => [`${node} ${source}`, fingerprints(lines)] as const),
   );
 
@@ -156,6 +156,8 @@ export const readingLog = (name: string): ServiceAction => ({
     if (reply === undefined) return logsOf(name);
     const node = progressOf(procedure)?.rollback?.node;
     const since = memory.roll?.current?.at ?? procedure.startedAt * 1000;
-    return { ...done, memory: { logs: logsSince(reply.logs ?? [], node, since, memory.logEnds).slice(-logsMax) } };
+    // The memory is replicated, and the output of a release's commands must stay on its node.
+    const logs = (reply.logs ?? []).filter(({ isDeploy }) => !isDeploy);
+    return { ...done, memory: { logs: logsSince(logs, node, since, memory.logEnds).slice(-logsMax) } };
   },
 });

@@ -16,7 +16,8 @@ import {
   rotationSteps,
   standbySteps,
 } from './postgresql.ts';
-import { type RolloutPlan, withRollout } from './rollout.ts';
+import type { RolloutPlan } from './rollout-plan.ts';
+import { withRollout } from './rollout.ts';
 import {
   additionSteps,
   changeSteps,

@@ -1,6 +1,6 @@
 /** What the steps of a service procedure record for later steps, and for the command's final report. */
 import type { Deciding, Decision, Round, Step } from '@systole/procedures/driven-steps';
-import type { Rollout } from '../versions/rollouts.ts';
+import type { RolloutMemory } from '../versions/rollouts.ts';
 
 /** What the client probes reported before the procedure changed anything. */
 export interface Baseline {
@@ -34,17 +34,19 @@ export interface Roll {
   readonly request?: RollRequest;
 }
 
-export interface ServiceMemory {
+export interface ServiceMemory extends RolloutMemory {
   /** The service on which the client probes are asked for verdicts. The members read this (`servicesUnderTest` in `cib`). */
   readonly probed?: string;
   readonly baseline?: Baseline;
   /** The problems that the service had before it was changed. */
   readonly known?: readonly string[];
   readonly roll?: Roll;
-  /** The version that nodes are asked to install. The members read this. */
-  readonly rollout?: Rollout;
-  /** The problems that the service had before any node installed that version. */
+  /** The problems that say nothing about the new version, because they concern an instance that had not loaded it. */
   readonly earlierProblems?: readonly string[];
+  /** The transition keys of the monitors that were running when their node began to install a release. */
+  readonly replacedMonitors?: readonly string[];
+  /** The node that runs the release's `--once` command, and whether that has succeeded. */
+  readonly once?: { readonly node: string; readonly hasRun: boolean };
   /** The node that is installing it. Empty if there is none. */
   readonly turn?: string;
   /** The instance on that node needs a restart. */

@@ -20,6 +20,7 @@ import {
 import { isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
 import type { DrivenClaim } from '@systole/procedures/driven-record';
 import { kinds } from './kinds.ts';
+import type { RolloutPlan } from './rollout-plan.ts';
 import type { ServiceAddition, ServiceChange, ServiceRemoval } from './steps.ts';
 
 /** A scope is stored in one value of the CIB. */
@@ -37,6 +38,8 @@ export function claimScope(
   const [changes, subject] = [changesOf(claim), kinds.subjectOf(claim.kind, claim.input)];
   if (changes === undefined || subject === undefined) return undefined;
   const [stages, ids] = [[configuration], [subject.service]];
+  const { others = [] } = (claim.input as { readonly rollout?: RolloutPlan }).rollout ?? {};
+  ids.push(...others.map(({ service }) => service));
   let before = { ...emptyCib, configuration };
   for (const change of changes) {
     const after = applyChange(before, change);

@@ -17,6 +17,7 @@ import {
 } from '@systole/procedures/driven-steps';
 import type { GuardedUnits } from '@systole/procedures/task';
 import { disabling, type OutsideCopies, restoring, stopping } from './copies-outside.ts';
+import { withoutRelease } from './current-versions.ts';
 import {
   atBest,
   clearingFailures,
@@ -209,13 +210,21 @@ const settling = (text: string, ids: readonly string[]): ServiceAction => ({
   decide: (round) => (isSettled(round, ids) ? done : undefined),
 });
 
-/** A deploy has nothing to undo, because the operator has installed the release. It stops at the first failure. */
+/**
+ * A deploy has nothing to undo, because the operator has installed the release. It stops at the first failure. The stored commands
+ * would install an earlier release, so it retires them first.
+ */
 export function deploySteps(deploy: ServiceDeploy): readonly ServiceStep[] {
   const { endpoints } = deploy;
   const explain = readingLog(endpoints.name);
   const withdraw = { text: `ending the restart of ${endpoints.name}`, edit: withoutRollRequest(endpoints.name) };
+  const retire: ServiceAction['decide'] = ({ cib }) => ({
+    ...done,
+    cib: withoutRelease(endpoints.name)(cib),
+    memory: { probed: endpoints.name },
+  });
   return unlessStopped(endpoints.name, [
-    askingProbes(endpoints),
+    { ...askingProbes(endpoints), decide: retire },
     markingLogs(endpoints.name),
     recordingBaseline(endpoints),
     { ...rolling(deploy), undo: [withdraw], isIrreversible: true, explain },

@@ -23,6 +23,9 @@ export const emptyTree: FileTree = { roots: [], entries: {} };
 /** Configuration is far smaller. Every member stores each version, and reads it into memory. */
 export const treeLimits = { bytes: 16 * 1024 * 1024, entries: 5000 } as const;
 
+/** How many versions before the current one the nodes keep. */
+export const keptVersionsMax = 10;
+
 export const isCovered = (path: string, roots: readonly string[]): boolean =>
   roots.some((root) => path === root || path.startsWith(`${root}/`));
 
@@ -54,6 +57,19 @@ export const differencesOf = (before: FileTree, after: FileTree): NewVersion['ch
       if (before.entries[path] === undefined) return { path, change: 'added' };
       return { path, change: after.entries[path] === undefined ? 'removed' : 'changed' };
     });
+
+/** The roots that have fewer than half as many files as in the version. Files that were only renamed are no loss. */
+export function emptiedRoots(
+  version: FileTree,
+  disk: FileTree,
+  isExpected: (absent: string) => boolean,
+): readonly string[] {
+  const filesIn = ({ entries }: FileTree, root: string): readonly string[] =>
+    Object.keys(entries).filter((path) => isCovered(path, [root]) && entries[path]?.type !== 'directory');
+  return version.roots.filter(
+    (root) => 2 * filesIn(disk, root).length < filesIn(version, root).filter((path) => !isExpected(path)).length,
+  );
+}
 
 /** Drops the entries that have lost their directory. */
 function connected(roots: readonly string[], entryAt: (path: string) => Entry | undefined, paths: readonly string[]) {

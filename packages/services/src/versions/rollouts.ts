@@ -2,8 +2,14 @@
 import { type Cib, hasEnded, proceduresIn, type VersionKind } from '@systole/cib';
 import { type Progress, progressOf } from '@systole/procedures/driven-record';
 
-/** For `--run` and `--undo`, which may download and build a release. */
+/** For `--run`, `--once` and `--undo`, which may download and build a release. */
 export const releaseCommandTimeoutMs = 1_800_000;
+
+export const releaseSteps = ['run', 'once', 'test', 'undo'] as const;
+
+/** The file in a node's state directory that has the output of a command. */
+export const releaseLogName = (service: string, step: (typeof releaseSteps)[number]): string =>
+  `deploy-${service}-${step}.log`;
 
 export interface Rollout {
   readonly service: string;
@@ -15,10 +21,23 @@ export interface Rollout {
   readonly nodes: readonly string[];
   /** Those of them that may also reload their instance. */
   readonly loading: readonly string[];
+  /** The node that runs the release's `--once` command. */
+  readonly onceOn?: string;
 }
+
+/** The part of a procedure's memory that the members read. */
+export interface RolloutMemory {
+  /** The version that nodes are asked to install. */
+  readonly rollout?: Rollout;
+  /** Those of the other services that the procedure changes. */
+  readonly otherRollouts?: readonly Rollout[];
+}
+
+export const rolloutsOf = ({ rollout, otherRollouts = [] }: RolloutMemory): readonly Rollout[] =>
+  rollout === undefined ? [] : [rollout, ...otherRollouts];
 
 export const rolloutsIn = ({ status }: Cib): readonly Rollout[] =>
   proceduresIn(status).flatMap((procedure) => {
-    const progress: Progress<{ readonly rollout?: Rollout }> | undefined = progressOf(procedure);
-    return hasEnded(procedure) ? [] : (progress?.memory?.rollout ?? []);
+    const progress: Progress<RolloutMemory> | undefined = progressOf(procedure);
+    return hasEnded(procedure) ? [] : rolloutsOf(progress?.memory ?? {});
   });

@@ -1,10 +1,11 @@
 /** The order of a rollout, and what a node's keeper makes of it. `test/simulation/versions.test.ts` runs both through faults. */
-import { type Cib, nodeFacts, type VersionKind, type VersionReport, withQuorum } from '@systole/cib';
+import { type Cib, nodeFacts, type VersionKind, type VersionReport, versionsOf, withQuorum } from '@systole/cib';
 import { inject } from '@systole/pe';
 import { stateOf } from '@systole/procedures/services';
 import { expect, test } from 'vitest';
 import { cluster, fence, present } from '../../../status/test/resilience-support.ts';
 import { NodeKeeper } from '../../src/keeper/node-keeper.ts';
+import { withoutRelease } from '../../src/steps/current-versions.ts';
 import { nodesOf } from '../../src/steps/copies.ts';
 import { withRollout } from '../../src/steps/rollout.ts';
 import { decisionOf } from '../steps/volume-support.ts';
@@ -54,6 +55,34 @@ test('a node that is lost in its turn fails a deploy, but not a publish', () => 
 
 test('a version that no node has installed does not become current', () => {
   expect(decide('files', -1, base)).toEqual({ cause: 'every node that can run the service was lost' });
+});
+
+test('a release is committed only when the instance that runs has passed its test', () => {
+  const commit = (release: VersionReport, loading = planned) =>
+    decide('release', -1, withFact(base, planned, JSON.stringify({ release })), loading);
+  expect(commit({ state: 'untested', version, awaits: 'test' })).toBeUndefined();
+  expect(commit({ state: 'untested', version, problem: { version, text: '--test failed' } })).toMatchObject({
+    cause: expect.stringContaining('--test failed'),
+  });
+  expect(commit({ state: 'ready', version }, standbys) ?? {}).not.toHaveProperty('isDone');
+  expect(commit({ state: 'ready', version })).toMatchObject({ isDone: true });
+});
+
+test('--once waits for the node that has the instance, and with it the data', () => {
+  const plan = { service: 'wiki', kind: 'release', version, planned, hasOnce: true } as const;
+  const install = (turn: string, loading: readonly string[]) =>
+    decisionOf(withRollout(plan, []).at(3), base, { memory: { rollout: { ...plan, nodes: loading, loading }, turn } });
+  expect(install(standbys[0] ?? '', [])).not.toHaveProperty('memory.once');
+  expect(install(active, standbys)).toMatchObject({ memory: { rollout: { onceOn: active }, once: { node: active } } });
+});
+
+test('a deploy retires the commands of every service that shares the release', () => {
+  const releases = Object.entries({ wiki: current, worker: current, other: version });
+  const cib = cluster([
+    fence,
+    ...releases.map(([id, one]) => `primitive ${id} systemd:${id} meta systole-release=${one}`),
+  ]);
+  expect([...versionsOf(withoutRelease('wiki')(cib).configuration).keys()]).toEqual(['other']);
 });
 
 test('a node begins an update only after the CIB has the report that announces it', () => {

@@ -39,6 +39,8 @@ class Node {
   current: string | undefined;
   rollout: Rollout | undefined;
   hasQuorum = true;
+  /** The versions whose `--once` has begun. */
+  readonly migrated: string[] = [];
   now = 0;
 
   constructor(kind: VersionKind) {
@@ -56,6 +58,7 @@ class Node {
       isEligible: () => true,
       isManaged: () => true,
       isServing: () => true,
+      hasClients: () => true,
       awaitsRelief: () => false,
       hasProblems: () => false,
       mayRestart: () => true,
@@ -81,6 +84,8 @@ class Node {
     if (action !== undefined) this.keeper.begin(action, this.demand);
     [this.active, this.stored] = [action, this.keeper.installed];
     if (action?.type === 'undo') expect(action.version).not.toBe(this.current);
+    if (action?.type === 'once') this.migrated.push(action.version);
+    if (action?.type === 'once') expect([this.disk, this.rollout?.version]).toEqual([action.version, action.version]);
     if (action?.type === 'install') this.snapshots.getOrInsert(action.version, this.disk);
     if (action?.type === 'install' || action?.type === 'undo') this.disk = 'mixed';
   }
@@ -102,7 +107,8 @@ class Node {
     if (what === 'start') this.instance ??= { run: `${this.now}`, loaded: this.disk };
     if (what === 'begin')
       this.rollout ??= { service: 'web', kind, version: `v${this.now}`, planned: ['n1'], nodes: [], loading: [] };
-    if (what === 'turn' && rollout) this.rollout = { ...rollout, nodes: ['n1'], loading: ['n1'] };
+    if (what === 'turn' && rollout)
+      this.rollout = { ...rollout, nodes: ['n1'], loading: ['n1'], ...(kind === 'release' && { onceOn: 'n1' }) };
     if (what === 'commit' && rollout) this.current = rollout.version;
     if (what === 'commit' || what === 'withdraw') this.rollout = undefined;
   }
@@ -125,6 +131,7 @@ test.for(['files', 'release'] as const)('the report about the %s is true, and th
         node.now += keeperTiming.retryMaxMs;
         node.step();
       }
+      expect(node.migrated).toEqual([...new Set(node.migrated)]);
       expect(node.disk).toBe(node.current);
       expect(node.instance?.loaded).toBe(node.current);
       expect(fitnessOf({ [kind]: node.current }, { [kind]: node.report })).toBe('ready');

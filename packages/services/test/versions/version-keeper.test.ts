@@ -10,6 +10,7 @@ const serving: LocalInstance = {
   isEligible: () => true,
   isManaged: () => true,
   isServing: () => true,
+  hasClients: () => true,
   awaitsRelief: () => false,
   hasProblems: () => false,
   mayRestart: () => true,
@@ -53,4 +54,50 @@ test('a release waits for the clients to move, but not forever', () => {
   const [keeper, withClients] = [outdated('release'), { awaitsRelief: () => true }];
   expect(actionsOf(keeper, {}, withClients)).toEqual(['fetch']);
   expect(actionsOf(keeper, { now: keeperTiming.reliefMs }, withClients)).toContain('install');
+});
+
+const turn = {
+  service: 'web',
+  kind: 'release',
+  version: 'new',
+  planned: ['n1'],
+  nodes: ['n1'],
+  loading: ['n1'],
+} as const;
+const demandIn = (rollout: Demand['rollout'], now = 0, own: Partial<LocalInstance> = {}): Demand => ({
+  self: 'n1',
+  now,
+  hasQuorum: true,
+  current: 'old',
+  rollout,
+  instance: { ...serving, ...own },
+});
+
+test('--once follows the installation on its node, and runs nowhere else', () => {
+  const actionsWith = (onceOn: string) => actionsOf(outdated('release'), demandIn({ ...turn, onceOn }));
+  expect(actionsWith('n1').slice(0, 3)).toEqual(['fetch', 'install', 'once']);
+  expect(actionsWith('n2')).not.toContain('once');
+  expect(actionsOf(outdated('release'))).not.toContain('once');
+});
+
+test('a --once that was interrupted is reported, and is not repeated', () => {
+  const trial = { version: 'new', base: 'old', before: { version: 'old' }, untouched: [], once: 'begun' } as const;
+  const [keeper, demand] = [
+    new VersionKeeper('release', { version: 'new', trial }),
+    demandIn({ ...turn, onceOn: 'n1' }),
+  ];
+  expect(actionsOf(keeper, demand)).not.toContain('once');
+  expect(keeper.decide(demand).report).toMatchObject({ state: 'updating', problem: { isInterrupted: true } });
+});
+
+test('a node keeps the instance whose release it replaces, but no longer than a start waits', () => {
+  const stopped = { isRunning: false, runs: [], isServing: () => false };
+  const keeper = outdated('release');
+  const keeps = (demand: Demand) => keeper.decide(demand).report?.keepsInstance;
+  expect(keeps(demandIn({ ...turn, nodes: [], loading: [] }))).toBeUndefined();
+  expect(keeps(demandIn(turn))).toBe(true);
+  expect(keeps(demandIn(turn, 1000, stopped))).toBe(true);
+  expect(keeps(demandIn(turn, keeperTiming.startWaitMs, stopped))).toBeUndefined();
+  expect(keeps(demandIn({ ...turn, onceOn: 'n1' }, keeperTiming.startWaitMs, stopped))).toBe(true);
+  expect(outdated('release').decide(demandIn(turn, 0, stopped)).report?.keepsInstance).toBeUndefined();
 });

@@ -20,6 +20,7 @@ import { foundersOf } from '../plan/settings.ts';
 import { resourcesOf, withStatement } from '../plan/statement.ts';
 import type { Running } from '../world/daemons/daemons.ts';
 import { firstCopy, machineName } from '../world/machines/machine-names.ts';
+import type { Services } from '../world/services/services.ts';
 import type { ServicePorts } from '../world/network/service-ports.ts';
 import type { Arbiter } from '../world/quorum-device/arbiter.ts';
 import type { Volumes } from '../world/volumes/volumes.ts';
@@ -52,6 +53,7 @@ export interface OperatorParts extends TerminalParts {
   readonly arbiter: Arbiter | undefined;
   readonly volumes: Volumes | undefined;
   readonly ports: ServicePorts;
+  readonly services: Services;
 }
 
 export class Operator {
@@ -74,7 +76,7 @@ export class Operator {
     this.reboots = new Reboots(parts);
     this.#setups = new DatabaseSetups(parts);
     this.#services = new ServiceCommands(parts, parts.ports);
-    this.#versions = new ServiceVersions(parts);
+    this.#versions = new ServiceVersions(parts, parts.services);
     this.#volumes = parts.volumes && new VolumeTasks(parts.events, parts.volumes);
     this.driven = new DrivenProcedures(parts, {
       task: (machine, task) =>

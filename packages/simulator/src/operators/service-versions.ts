@@ -19,6 +19,7 @@ import { between } from '../determinism/random-choices.ts';
 import type { VersionCommand } from '../plan/operator-command.ts';
 import { ask, type Procedure, runProcedure, sleep } from '../world/daemons/procedure.ts';
 import type { Machine } from '../world/machines/machine.ts';
+import type { Services } from '../world/services/services.ts';
 import type { DrivenProcedures } from './driven-procedures.ts';
 import { Terminal, type TerminalParts } from './terminal.ts';
 
@@ -37,16 +38,18 @@ interface Disk {
 
 export class ServiceVersions {
   readonly #parts: TerminalParts;
+  readonly #services: Services;
   readonly #disks = new Map<number, Disk>();
   /** By version. */
   readonly #commands = new Map<string, VersionCommand & { readonly at: number }>();
 
-  constructor(parts: TerminalParts) {
+  constructor(parts: TerminalParts, services: Services) {
+    this.#services = services;
     this.#parts = parts;
   }
 
   command(command: VersionCommand, driven: DrivenProcedures): void {
-    const { node, resource, kind, killedAfter, cancelledAfterMs } = command;
+    const { node, resource, kind, killedAfter, cancelledAfterMs, hasOnce = false } = command;
     const { machines, events } = this.#parts;
     if (this.#commands.size === 0) for (const one of machines.all) runProcedure(this.#daemon(one));
     const version = `${this.#commands.size + 1}`.padStart(12, '0');
@@ -65,7 +68,7 @@ export class ServiceVersions {
         serviceNamed(cib.configuration, resource),
         request,
       );
-      yield* begin(run, rolloutClaim(plan, status.node));
+      yield* begin(run, rolloutClaim({ ...plan, ...(hasOnce && { hasOnce }) }, status.node));
       const { rollback } = yield* watchOrCancel(run, runId);
       if (rollback !== undefined) throw new SystoleError('failed', rollback.cause);
     }
@@ -81,6 +84,12 @@ export class ServiceVersions {
       const procedure = procedureOfRun(terminal.seen?.cib.status ?? {}, runId);
       if (procedure !== undefined) runProcedure(terminal.command('cluster cancel', (run) => cancel(run, procedure)));
     });
+  }
+
+  #stop({ id }: Machine, name: string, { cib }: View): void {
+    for (const server of serviceNamed(cib.configuration, name).servers)
+      for (const { machine, service } of this.#services.where(server))
+        if (machine === id && service.state === 'started') this.#services.set(machine, service, 'stopped', 'died');
   }
 
   #diskOf(machine: number): Disk {
@@ -132,7 +141,7 @@ export class ServiceVersions {
     const { service, kind, action } = work;
     const { type, version } = action;
     const [disk, key] = [this.#diskOf(machine.id), `${service} ${kind}`];
-    const { failure, isRestarted = kind === 'release', at = 0 } = this.#commands.get(version) ?? {};
+    const { failure, stopsInstance, isRestarted = kind === 'release', at = 0 } = this.#commands.get(version) ?? {};
     const write = (content: string): void => {
       disk.contents.set(key, content);
       see({ type: 'version', machine: machine.id, service, kind, what: 'installed', version: content });
@@ -140,6 +149,8 @@ export class ServiceVersions {
     if (type === 'install' && !disk.snapshots.has(version))
       disk.snapshots.set(version, disk.contents.get(key) ?? 'none');
     if (type === 'install' || type === 'undo') write('mixed');
+    if (type === 'once') see({ type: 'version', machine: machine.id, service, kind, what: 'migrated', version });
+    if (stopsInstance === true && (type === 'install' || type === 'undo')) this.#stop(machine, service, daemon.view());
     yield* sleep(events, between(10, ACTION_MAX_MS, plan.seed, 'versionAction', machine.id, events.now));
     while (machine.isPaused) yield* sleep(events, TICK_MS);
     if (!daemon.isAlive()) return;
@@ -157,6 +168,7 @@ export class ServiceVersions {
     if (type === 'install') write(version);
     if (type === 'undo') write(disk.snapshots.get(version) ?? 'none');
     if (type === 'reload') see({ type: 'version', machine: machine.id, service, kind, what: 'reloaded', version });
+    if (type === 'test') see({ type: 'version', machine: machine.id, service, kind, what: 'tested', version });
     if (type === 'restart') {
       const change = diff(cib, withLocalRestart(cib, present, machine.name, parts));
       const request = { type: 'change', change, user: 'root', command: 'restart', ifEpoch: cib.version.epoch } as const;

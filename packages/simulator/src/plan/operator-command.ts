@@ -187,9 +187,12 @@ export interface VersionCommand {
   readonly node: number;
   /** The files need a restart, as every release does. */
   readonly isRestarted?: boolean;
+  readonly hasOnce?: boolean;
+  /** The release's `--run` and `--undo` stop the program, as many packages do. */
+  readonly stopsInstance?: boolean;
   /** For this long, an action of this version fails on one node, or on all. */
   readonly failure?: {
-    readonly action: 'install' | 'check' | 'test' | 'undo';
+    readonly action: 'install' | 'check' | 'once' | 'test' | 'undo';
     readonly node?: number;
     readonly forMs: number;
   };

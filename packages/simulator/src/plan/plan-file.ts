@@ -96,8 +96,10 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
     resource: id,
     node,
     isRestarted: flag,
+    hasOnce: flag,
+    stopsInstance: flag,
     failure: Type.Optional(
-      Type.Object({ action: oneOf('install', 'check', 'test', 'undo'), node: Type.Optional(node), forMs: ms }),
+      Type.Object({ action: oneOf('install', 'check', 'once', 'test', 'undo'), node: Type.Optional(node), forMs: ms }),
     ),
     killedAfter: Type.Optional(whole),
     cancelledAfterMs: Type.Optional(ms),

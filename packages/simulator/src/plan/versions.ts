@@ -48,6 +48,7 @@ export function versionPlan(seed: number): FaultPlan {
       resource: 'shop',
       node: someNode('versionVia'),
       ...(has('versionRestarts', 0.3) && { isRestarted: true }),
+      ...(kind === 'release' && { hasOnce: has('versionOnce', 0.5), stopsInstance: has('versionStops', 0.5) }),
       ...(has('versionBad', 0.3) && {
         failure: { action, node: someNode('versionFailsOn'), forMs: ROUND_MS - 20_000 },
       }),

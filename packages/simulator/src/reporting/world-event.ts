@@ -48,13 +48,13 @@ export type WorldEvent =
     }
   /** The unit of a database outside the cluster was enabled and started, or stopped and disabled. */
   | { readonly type: 'standAlone'; readonly machine: number; readonly isEnabled: boolean }
-  /** A machine's disk has this version of a service, or `mixed`, or its instance has reloaded the files. */
+  /** A machine's disk has this version of a service, or `mixed`, its instance has reloaded the files or passed the test, or it begins `--once`. */
   | {
       readonly type: 'version';
       readonly machine: number;
       readonly service: string;
       readonly kind: 'files' | 'release';
-      readonly what: 'installed' | 'reloaded';
+      readonly what: 'installed' | 'reloaded' | 'tested' | 'migrated';
       readonly version: string;
     }
   /** The state of a service's unit outside the cluster, after an order. */

@@ -315,6 +315,7 @@ export class World {
       arbiter: device?.arbiter,
       volumes,
       ports,
+      services,
       see,
     });
     this.services = services;

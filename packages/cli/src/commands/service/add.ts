@@ -15,7 +15,7 @@ import type { ServiceRequest } from '@systole/services/definition/request';
 import { nodesWithData, outsideCopies } from '@systole/services/definition/unit-installation';
 import { serviceNamed } from '@systole/services/parts';
 import { labelOf } from '@systole/services/steps/copies-outside';
-import type { RolloutPlan } from '@systole/services/steps/rollout';
+import type { RolloutPlan } from '@systole/services/steps/rollout-plan';
 import { withVolume } from '@systole/services/volume/definition';
 import { describeVolume, onDataNodes, setupOf } from '@systole/services/volume/plan';
 import { liveCib } from '../../shell/change.ts';
@@ -30,7 +30,7 @@ import { surveyNodes } from './nodes.ts';
 import { announcing, commandLine, inTurn, runService } from './procedure.ts';
 import { announce, needSuccess } from './report.ts';
 import { readNewService } from './request.ts';
-import { createFiles, savedCopies } from './versions.ts';
+import { createFirstFiles, needNoObjection, replacing, savedCopies } from './versions.ts';
 import { needSameProtection } from './volume-protection.ts';
 import type { Outcome } from './volume-set.ts';
 import { needSameVolume, planVolume } from './volume-setup.ts';
@@ -76,7 +76,7 @@ async function addInTurn(context: Context, requested: ServiceRequest, command: s
     };
   }
   refuseDuplicates(cib.configuration, definition);
-  const created = files && (await createFiles(context, name, files));
+  const created = files && (await createFirstFiles(context, name, files));
   const chosen = await withDataChoice(context, given, everywhere);
   const request = withFirstDataNode(chosen, everywhere.programs, await context.client.status());
   const dataNode = request.definition['local-data'] && request.definition['data-from'];
@@ -102,10 +102,11 @@ async function addInTurn(context: Context, requested: ServiceRequest, command: s
     // Files on a volume exist only on one node.
     ...(plan === undefined && deferredChecks(name, definition, surveys)),
   };
+  if (created !== undefined) needNoObjection(context, created, surveyedNodes(surveys));
   const copying =
     files === undefined
       ? []
-      : [`copy ${files.paths.join(', ')} from ${source} to the other nodes, and keep a copy of what that replaces`];
+      : [`copy ${files.paths.join(', ')} from ${source} to the other nodes${replacing(context)}`];
   const steps = [
     ...copying,
     ...describeSteps({

@@ -1,11 +1,8 @@
 /** `systole service deploy`: runs the procedure, and explains the state in which a failed release has left the service. */
-import type { Release } from '@systole/api';
-import { reachabilityIn, type ServiceParts } from '@systole/cib';
+import { reachabilityIn, type ServiceParts, versionsOf } from '@systole/cib';
 import { defined, indented, sh, SystoleError } from '@systole/kernel';
 import type { Failure } from '@systole/procedures/driven-record';
 import { stateOf } from '@systole/procedures/services';
-import { parseOptions } from '@systole/services/definition/validation';
-import { planRollout } from '@systole/services/keeper/plan-rollout';
 import { serviceNamed } from '@systole/services/parts';
 import { deployClaim, planRoll } from '@systole/services/steps/begin-deploy';
 import { startedSince } from '@systole/services/steps/copies';
@@ -20,21 +17,22 @@ import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { execute, startRun } from '../../shell/procedure.ts';
 import { checkStandbys } from '../../shell/release-checks.ts';
+import { deployRelease, releaseIn } from './deploy-release.ts';
 import { restartSteps } from './interruptions.ts';
 import { serviceRow } from './list.ts';
 import { inTurn, runService } from './procedure.ts';
 import { announce, logOf, needFulfilled } from './report.ts';
-import { runRollout } from './versions.ts';
 
 export async function deploy(context: Context, args: readonly string[]): Promise<void> {
   const { values, positionals } = readCommandOptions(args, deployOptions, { allowPositionals: true });
-  const [name, extra] = positionals;
+  const [name, ...others] = new Set(positionals);
   if (name === undefined) throw new UsageError('service deploy: missing argument NAME');
-  if (extra !== undefined) throw new UsageError(`service deploy: unexpected argument "${extra}"`);
   const uptime = values['min-uptime'];
   const minUptimeMs = uptime === undefined ? undefined : durationArgument(uptime, '--min-uptime');
   const release = releaseIn(values);
-  if (release !== undefined) return await deployRelease(context, name, release, minUptimeMs);
+  if (release !== undefined) return await deployRelease(context, [name, ...others], release, minUptimeMs);
+  if (others.length > 0)
+    throw new UsageError('service deploy: several services require --run; otherwise, deploy one after another');
   await inTurn(context, 'deploy', name, async () => {
     await execute(context, awaitNeededServices(startRun(context), [name]));
     const cib = await liveCib(context);
@@ -52,6 +50,8 @@ export async function deploy(context: Context, args: readonly string[]): Promise
         `${name} would be restarted on ${plan.nodes.join(', then on ') || 'no node'}.`,
       );
     }
+    if (versionsOf(cib.configuration).get(name)?.release !== undefined)
+      context.remark(`the stored --run of ${name} is retired, so install the release on new nodes yourself`);
     const claim = deployClaim(plan, before.node);
     // Prints the steps even without a terminal, so that the log of a pipeline shows them.
     const progress = (step: string, hasFailed: boolean): void =>
@@ -80,52 +80,6 @@ export async function deploy(context: Context, args: readonly string[]): Promise
     context.answer(
       { ...serviceRow(service, report), restarted },
       restarted.length === 0 ? 'nothing to restart' : `${name} was restarted on ${restarted.toSorted().join(', ')}.`,
-    );
-  });
-}
-
-/** @throws UsageError */
-function releaseIn({
-  run,
-  undo,
-  test,
-  node,
-}: Partial<Record<keyof Release | 'node', string | undefined>>): Release | undefined {
-  if ((run ?? undo ?? test) === undefined) return undefined;
-  if (!run) throw new UsageError('service deploy: --test and --undo require --run with a command');
-  if (!undo)
-    throw new UsageError(
-      'service deploy: --run requires --undo, the command that returns a node to the previous release',
-    );
-  if (node !== undefined)
-    throw new UsageError('service deploy: --run installs the release on all nodes, so --node does not apply');
-  const [problem] = parseOptions(defined({ check: test })).problems;
-  if (problem !== undefined) throw new UsageError(`service deploy: --test: ${problem.cause}`);
-  return { run, undo, ...defined({ test }) };
-}
-
-async function deployRelease(context: Context, name: string, release: Release, minUptimeMs?: number): Promise<void> {
-  const { isDryRun } = context.options;
-  await inTurn(context, 'service-release', name, async () => {
-    await execute(context, awaitNeededServices(startRun(context), [name]));
-    const [cib, status] = [await liveCib(context), await context.client.status()];
-    if (cib.header.hasQuorum !== true) throw new SystoleError('noQuorum', '"service deploy" requires quorum');
-    const service = serviceNamed(cib.configuration, name);
-    const { version } = await context.client.createVersion({ name, release, isDryRun });
-    const plan = planRollout(cib, present(), service, { kind: 'release', version, minUptimeMs });
-    if (!service.isCloned) context.remark(`${name} runs on one node at a time, so it is unavailable while it restarts`);
-    if (isDryRun) {
-      context.steps.push(...restartSteps(cib, status, service));
-      return context.answer(
-        { service: name, nodes: plan.planned },
-        `The release would be installed on ${plan.planned.join(', ')}, one node at a time.`,
-      );
-    }
-    const nodes = await runRollout(context, plan, status);
-    await needFulfilled(context, service, { cib, status });
-    context.answer(
-      { ...serviceRow(service, await context.client.status()), version, deployed: nodes },
-      `${name} was deployed on ${nodes.join(', then on ')} (version ${version}).`,
     );
   });
 }

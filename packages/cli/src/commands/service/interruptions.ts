@@ -57,7 +57,7 @@ export function describeLoading(context: Context, cib: Cib, status: StatusReport
   );
   return mayReload
     ? paragraph(
-        `It reloads ${name}. If that cannot reload, or a unit or environment file has changed, the cluster would`,
+        `It reloads ${name}. If a reload would be unconfirmed or impossible, or a unit or environment file has changed, the cluster would`,
         steps,
       )
     : describeSteps(context, steps);

@@ -30,6 +30,20 @@ export async function markLog(
   return async () => paragraphs(node, logsSince(await read(), node, since, ends));
 }
 
+/** What the commands of a release have printed on a node since a time, as a paragraph to append to an error. */
+export async function deployOutput(
+  { client }: Context,
+  name: string,
+  node: string | undefined,
+  since: number,
+): Promise<string> {
+  if (node === undefined) return '';
+  const { logs = [] } =
+    (await client.getResourceLogs({ resource: name, lines: logLines }).catch(ignoreRequestError)) ?? {};
+  const own = logs.filter((log) => log.isDeploy && log.node === node && (log.at ?? since) >= since);
+  return paragraphs(node, own);
+}
+
 const paragraphs = (node: string, logs: NonNullable<ServiceMemory['logs']>): string =>
   logs.map(({ source, lines }) => `\nThe log on ${node} (${printable(source)}):${indented(lines)}`).join('');
 
@@ -75,7 +89,11 @@ export async function needSuccess(
  *
  * @throws SystoleError `failed` if a program was killed, or another service has stopped.
  */
-export async function needFulfilled(context: Context, { ids }: ServiceParts, before: Snapshot): Promise<void> {
+export async function needFulfilled(
+  context: Context,
+  { ids }: Pick<ServiceParts, 'ids'>,
+  before: Snapshot,
+): Promise<void> {
   const { waitMs = defaultTimeoutMs, isForced } = context.options;
   const change = { before, after: before.cib, forecast: { touched: ids, stops: [] }, command: '', isForced };
   await waitForResult(context, waitMs, { wanted: unspecific, change });

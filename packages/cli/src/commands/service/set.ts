@@ -22,7 +22,7 @@ import { surveyNodes } from './nodes.ts';
 import { announcing, commandLine, inTurn, runService } from './procedure.ts';
 import { announce, needFulfilled, needSuccess } from './report.ts';
 import { type Change, readChange } from './request.ts';
-import { createFiles, savedCopies } from './versions.ts';
+import { createFirstFiles, needNoObjection, replacing, savedCopies } from './versions.ts';
 import { protect } from './volume-protection.ts';
 import { grow, type Outcome, replicate } from './volume-set.ts';
 
@@ -99,13 +99,14 @@ export async function changeService(
       };
     await checkService(context, request, surveys, [cib, after], { activeNodes });
     const input = planChange(cib, present(), request, surveys.programs, stages, context.options.isForced);
-    const created = files && (await createFiles(context, name, files));
+    const created = files && (await createFirstFiles(context, name, files));
     const rollout = created && {
       ...planRollout(cib, present(), service, { kind: 'files', version: created.version, source }),
       ...(service.volume === undefined && deferredChecks(name, request.definition, surveys)),
     };
+    if (created && rollout) needNoObjection(context, created, rollout.planned);
     const copying = files?.read.length
-      ? `\nIt first copies ${files.read.join(', ')} from ${source} to the other nodes, and keeps a copy of what that replaces.`
+      ? `\nIt first copies ${files.read.join(', ')} from ${source} to the other nodes${replacing(context)}.`
       : '';
     const changes = changesOf(cib.configuration, stages.final, name);
     const summary = `change ${name}:${indented(changes.map(describeDifference))}${copying}${describeEffects(input)}`;

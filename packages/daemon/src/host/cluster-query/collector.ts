@@ -62,6 +62,8 @@ interface CollectorParts {
   readonly metrics: () => Promise<string>;
   /** The directory of stored policy engine inputs. */
   readonly inputs: string;
+  /** The node's state directory. */
+  readonly state: string;
   readonly profile: NodeProfileParts;
   readonly takeover: Takeover;
   readonly standbyChecks: { readonly reply: () => Promise<GatheredPart['standby']> };
@@ -104,7 +106,14 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
     case 'logs': {
       const present = { now: Date.now(), timeZone: parts.timeZone };
       const earlier = earlierConfigurations(parts.node.controller.replica.state);
-      const site = { cib: parts.node.cib, earlier, node: parts.node.self, places: parts.profile.places, present };
+      const site = {
+        cib: parts.node.cib,
+        earlier,
+        node: parts.node.self,
+        places: parts.profile.places,
+        present,
+        state: parts.state,
+      };
       return await packNewest(await resourceLogs(question, site), (logs) => ({ logs }));
     }
     case 'probes':

@@ -1,5 +1,6 @@
 /** Reads the recent output of a resource's services on this node, and masks the secrets in it. */
 import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ResourceLog } from '@systole/api';
@@ -15,6 +16,7 @@ import type { Present } from '@systole/diagnostics/decision/plan';
 import { printable } from '@systole/kernel';
 import { runFile } from '@systole/machine/system/run-file';
 import { type AgentPlaces, driverPath } from '@systole/ra';
+import { releaseLogName, releaseSteps } from '@systole/services/versions/rollouts';
 import { type LoggingService, loggingServices, type LogSource } from '@systole/status/log-sources';
 import { EnvironmentSecrets, relatedUnits } from '../resources/environment-secrets.ts';
 
@@ -37,6 +39,8 @@ interface Site {
   readonly node: string;
   readonly places: AgentPlaces;
   readonly present: Present;
+  /** The node's state directory. */
+  readonly state: string;
 }
 
 type Output = Pick<ResourceLog, 'lines' | 'at'>;
@@ -50,9 +54,13 @@ export async function resourceLogs({ resource, lines }: LogRequest, site: Site):
     site.present,
     site.places.inherited?.['SYSTOLE_LOG_DIRECTORY'],
   );
-  const logs = services.flatMap((service) =>
-    service.sources.map(async (source): Promise<readonly ResourceLog[]> => {
-      const about = { resource: service.resource, source: describe(source) };
+  const deployLogs = releaseSteps
+    .map((step): LogSource => ({ file: join(site.state, releaseLogName(resource, step)) }))
+    .filter((source) => existsSync(describe(source)));
+  const logs = services.flatMap((service, index) =>
+    [...service.sources, ...(index === 0 ? deployLogs : [])].map(async (source): Promise<readonly ResourceLog[]> => {
+      const isDeploy = deployLogs.includes(source);
+      const about = { resource: service.resource, source: describe(source), ...(isDeploy && { isDeploy }) };
       try {
         const output = await read(source, service, lines, site.places);
         if (output.lines.length === 0) return [];

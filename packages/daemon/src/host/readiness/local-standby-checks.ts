@@ -67,6 +67,11 @@ export class LocalStandbyChecks {
     return failures.length === 0 ? undefined : failures.filter((text) => text !== undefined);
   }
 
+  /** Whether a command tests the configuration of this primitive. */
+  hasCommand(id: string): boolean {
+    return this.#recentChecks().some(({ primitives, command }) => primitives.includes(id) && command !== undefined);
+  }
+
   /** Listing the checks reads the whole cluster's state, and a caller may ask about every service in a row. */
   #recentChecks(): readonly ConfiguredCheck[] {
     const { self, cib, present } = this.#parts;

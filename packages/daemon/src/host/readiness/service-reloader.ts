@@ -48,7 +48,7 @@ interface ReloaderParts {
   readonly present: () => Present;
   readonly places: AgentPlaces;
   readonly run: RunCommand;
-  readonly standbyChecks: Pick<LocalStandbyChecks, 'commandFailures'>;
+  readonly standbyChecks: Pick<LocalStandbyChecks, 'commandFailures' | 'hasCommand'>;
   /** Makes the client probes test this node's instance again. */
   readonly retest: (service: string) => void;
   readonly verdictOf: (service: string) => Reachability | undefined;
@@ -106,6 +106,14 @@ export class ServiceReloader {
       ...servers.filter((id) => !services.some((one) => one.id === id)),
     ];
     return { servers, services, units, unsupported };
+  }
+
+  /** Whether a reload can show that every program accepts its files: by its standby check, or by new worker processes. */
+  async canProveReload(name: string): Promise<boolean> {
+    const { services } = await this.reloadableUnits(name);
+    for (const { id, unit = '' } of services)
+      if (!this.#parts.standbyChecks.hasCommand(id) && (await workersOf(unit)).size === 0) return false;
+    return true;
   }
 
   async #run({ name, step }: ServiceReloadRequest): Promise<ReloadResult> {

@@ -17,10 +17,11 @@ import type { VersionTransfer } from './version-transfer.ts';
 
 export interface ActionParts extends Pick<Backend, 'node' | 'request' | 'wall' | 'timeZone'> {
   readonly tasks: Pick<TaskRunner, 'query'>;
-  readonly transfer: Pick<VersionTransfer, 'fetch'>;
+  readonly transfer: Pick<VersionTransfer, 'fetch' | 'rehearseEverywhere'>;
   readonly reloader: {
     readonly run: (request: ServiceReloadRequest) => Promise<ReloadResult>;
     readonly reloadableUnits: (name: string) => Promise<Pick<ReloadResult, 'units' | 'unsupported'>>;
+    readonly canProveReload: (name: string) => Promise<boolean>;
   };
   /** The path of the driver for health checks. */
   readonly healthCheck: string;
@@ -29,25 +30,26 @@ export interface ActionParts extends Pick<Backend, 'node' | 'request' | 'wall' |
 /** A task that was killed could leave a second one racing with its children. The keeper reports one that takes too long. */
 const noTimeout = 0;
 
-/** @throws Error with the problem. */
-export async function perform(parts: ActionParts, work: Work): Promise<ActionResult> {
+/** `files` are the installed versions of the files of all services. @throws Error with the problem. */
+export async function perform(parts: ActionParts, work: Work, files: readonly string[]): Promise<ActionResult> {
   const { service: name, kind, action } = work;
   const { node, tasks, transfer } = parts;
   const service = servicesOfConfiguration(node.cib.configuration).find((one) => one.name === name);
+  const needsProof = action.type === 'install' && action.isTrial;
   const subject = { service: name, version: action.version };
   const command = async (step: ReleaseCommand['step']): Promise<ActionResult> => {
     await tasks.query(
-      { name: 'version-command', input: { ...subject, step, healthCheck: parts.healthCheck } },
+      { name: 'version-command', input: { ...subject, step, files, healthCheck: parts.healthCheck } },
       noTimeout,
     );
-    return step === 'test' ? {} : { loadsBy: 'restart' };
+    return step === 'test' || step === 'once' ? {} : { loadsBy: 'restart' };
   };
   const loading = async (outcome: FilesOutcome | null): Promise<ActionResult> =>
-    outcome === null
+    outcome === null || outcome.isLoaded
       ? {}
-      : defined({ saved: outcome.saved, loadsBy: service && (await wayToLoad(parts, service, outcome)) });
+      : defined({ saved: outcome.saved, loadsBy: service && (await wayToLoad(parts, service, outcome, needsProof)) });
   // An archive may have been damaged or deleted since it was fetched.
-  if (['fetch', 'install', 'undo', 'test'].includes(action.type)) await transfer.fetch(action.version);
+  if (['fetch', 'install', 'undo', 'test', 'once'].includes(action.type)) await transfer.fetch(action.version);
   switch (action.type) {
     case 'fetch':
       return {};
@@ -58,7 +60,7 @@ export async function perform(parts: ActionParts, work: Work): Promise<ActionRes
       });
       return {};
     case 'install':
-      if (kind === 'release') return await command('run');
+      if (kind === 'release') return work.isRedundant ? { loadsBy: 'restart' } : await command('run');
       return await loading(
         await tasks.query({ name: 'version-install', input: { ...action, service: name } }, noTimeout),
       );
@@ -66,17 +68,22 @@ export async function perform(parts: ActionParts, work: Work): Promise<ActionRes
       if (kind === 'release') return await command('undo');
       return await loading(await tasks.query({ name: 'version-undo', input: subject }, noTimeout));
     case 'test':
-      return await command('test');
+    case 'once':
+      return await command(action.type);
     default:
       return service === undefined ? {} : defined({ problem: await act(parts, service, action.type) });
   }
 }
 
-/** A reload applies neither a unit file nor an environment file. It is harmless, so it also follows a version that has changed nothing here. */
+/**
+ * A reload applies neither a unit file nor an environment file, and most programs survive one with files that they could not start with.
+ * It is harmless, so it also follows a version that has changed nothing here.
+ */
 async function wayToLoad(
   { node, reloader }: ActionParts,
   { name, servers }: ServiceParts,
   { changed }: FilesOutcome,
+  needsProof: boolean,
 ): Promise<ActionResult['loadsBy']> {
   // Each run of a job reads the files, and a restart would interrupt the present one.
   if (jobsOf(node.cib.configuration).some((job) => job.schedule !== undefined && servers.includes(job.resource)))
@@ -84,6 +91,7 @@ async function wayToLoad(
   const { units, unsupported } = await reloader.reloadableUnits(name);
   if (changed.length === 0) return units.length > 0 ? 'reload' : undefined;
   if (units.length === 0 || unsupported.length > 0 || changed.some(isUnitFile)) return 'restart';
+  if (needsProof && !(await reloader.canProveReload(name))) return 'restart';
   const shown = await systemctlOutput(inspectionMs, 'show', '--property=EnvironmentFiles', '--', ...units);
   return changed.some((path) => shown.includes(`=${path} (`)) ? 'restart' : 'reload';
 }

@@ -1,20 +1,22 @@
 /** Keeps this node at the current files and release of each service, and publishes what it has. */
 import { access, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { NewVersion, NewVersionRequest } from '@systole/api';
-import { type Cib, echoesIn, type VersionReport, versionsOf, withoutCredentials, withQuorum } from '@systole/cib';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { KeptVersion, NewVersion, NewVersionRequest } from '@systole/api';
+import { type Cib, type Drift, echoesIn, versionsOf, withoutCredentials, withQuorum } from '@systole/cib';
 import { nodeState } from '@systole/crm';
-import { ignoreCodes, printable, SystoleError } from '@systole/kernel';
+import { ignoreCodes, printable } from '@systole/kernel';
 import { replaceFile } from '@systole/linux/system/replace-file';
-import { archiveDirectory, packArchive, storeArchive, versionOf } from '@systole/machine/versions/archives';
+import { archiveDirectory } from '@systole/machine/versions/archives';
 import { changeStamp } from '@systole/machine/versions/change-stamp';
 import { type InstalledVersions, NodeKeeper, type View, type Work } from '@systole/services/keeper/node-keeper';
-import type { ActionResult } from '@systole/services/keeper/version-keeper';
+import { type ActionResult, changesMachine } from '@systole/services/keeper/version-keeper';
 import { rolloutsIn } from '@systole/services/versions/rollouts';
 import type { Backend } from '../../http/request/backend.ts';
 import type { PeriodicCheck } from '../runtime/periodic-check.ts';
 import { loadOptionalFile } from '../storage/optional-file.ts';
 import { type ActionParts, perform } from './version-actions.ts';
+import { VersionMaker } from './version-maker.ts';
 
 const format = 'systole-installed-versions/1';
 /** A start may be waiting for the report. */
@@ -27,7 +29,8 @@ const timeShare = 10;
 const inspectEveryMs = 15_000;
 /** An archive that nothing needs may be about to be published or restored. */
 const archiveKeptMs = 3_600_000;
-const createTimeoutMs = 100_000;
+/** How long the first report, and the end of a release's command, wait for a comparison of the files. A disk may hang. */
+const comparisonWaitMs = 10_000;
 /** A problem is stored in the CIB. */
 const problemCharactersMax = 1000;
 
@@ -38,6 +41,7 @@ interface HostParts extends ActionParts, Pick<Backend, 'now' | 'record'> {
 export class VersionHost {
   readonly #parts: HostParts;
   readonly #path: string;
+  readonly #maker: VersionMaker;
   #keeper: NodeKeeper;
   #saved = '';
   #saving: Promise<unknown> = Promise.resolve();
@@ -46,16 +50,24 @@ export class VersionHost {
   #decided: { readonly cib: Cib; readonly at: number; readonly tookMs: number } | undefined;
   #isPublishing = false;
   #isInspecting = false;
+  /** A node that has booted without its files must not report that it has them. */
+  #firstComparison: 'due' | 'begun' | 'done' = 'due';
+  #comparing: Promise<unknown> = Promise.resolve();
+  /** The services of one procedure may share a path, so their trials write one after another. */
+  #writing: Promise<unknown> = Promise.resolve();
+  /** By version of files, that one and the earlier ones that are kept with it. */
+  readonly #kept = new Map<string, readonly KeptVersion[]>();
   #hasArchives = true;
   #lastFailure = '';
   /** By service, the files as they were last compared. */
   readonly #compared = new Map<
     string,
-    { readonly version: string; readonly roots: readonly string[]; readonly stamp: string }
+    { readonly version: string; readonly roots: readonly string[]; readonly stamp: string; readonly differs: boolean }
   >();
 
   private constructor(parts: HostParts) {
     this.#parts = parts;
+    this.#maker = new VersionMaker(parts);
     this.#path = join(parts.state, 'installed-versions.json');
     this.#keeper = new NodeKeeper(parts.node.self, {});
   }
@@ -82,21 +94,9 @@ export class VersionHost {
   }
 
   /** @throws SystoleError `refused` if the files cannot be published. */
-  async create({ name, files, release, isDryRun = false }: NewVersionRequest): Promise<NewVersion> {
-    const { node, tasks, state } = this.#parts;
+  create(request: NewVersionRequest): Promise<NewVersion> {
     this.#hasArchives = true;
-    if (files !== undefined) {
-      const input = { ...files, current: versionsOf(node.cib.configuration).get(name)?.files, isDryRun };
-      return await tasks
-        .query<NewVersion>({ name: 'version-create', input }, createTimeoutMs)
-        .catch((error: unknown) => {
-          throw new SystoleError('refused', `on ${node.self}, ${(error as Error).message}`);
-        });
-    }
-    if (release === undefined) throw new SystoleError('invalid', 'specify files or a release');
-    const bytes = packArchive({ release });
-    if (!isDryRun) await storeArchive(state, bytes);
-    return { version: versionOf(bytes), changes: [], warnings: [] };
+    return this.#maker.create(request);
   }
 
   get #record(): string {
@@ -125,6 +125,8 @@ export class VersionHost {
     const { node, request } = this.#parts;
     const { isAgreed, quorum } = node.controller.state;
     if (this.#isPublishing || !isAgreed || nodeState(node.cib, node.self)?.inCluster !== 'true') return;
+    if (this.#firstComparison === 'due') void this.#compareFirst();
+    if (this.#firstComparison !== 'done') return;
     const began = performance.now();
     const { update, work, isSettled } = this.#keeper.decide(this.#view);
     this.#decided = { cib: node.cib, at: performance.now(), tookMs: performance.now() - began };
@@ -138,13 +140,12 @@ export class VersionHost {
   }
 
   async #perform(work: Work): Promise<void> {
-    const { type } = work.action;
-    const changesDisk = type === 'install' || type === 'undo';
+    const changesDisk = changesMachine(work.action);
     let result: ActionResult;
     this.#hasArchives = true;
     try {
       if (changesDisk) await this.#save();
-      result = await perform(this.#parts, work);
+      result = await this.#act(work);
     } catch (error) {
       result = { problem: (error as Error).message };
     }
@@ -152,10 +153,22 @@ export class VersionHost {
       const masked = withoutCredentials(result.problem, echoesIn(this.#parts.node.cib.configuration));
       result = { problem: printable(masked).slice(0, problemCharactersMax) };
     }
+    if (changesDisk && work.kind === 'release') await this.#compareNow(work);
     this.#keeper.finish(work, result, this.#view);
     if (changesDisk || result.problem !== undefined) this.#log(work, result);
     this.#settled = undefined;
     this.#update();
+    if (changesDisk && work.kind === 'files') await this.#compareAll();
+  }
+
+  #act(work: Work): Promise<ActionResult> {
+    const { kind, action } = work;
+    const files = this.#keeper.filesAtRest(this.#parts.node.cib, work).map(({ version }) => version);
+    const act = (): Promise<ActionResult> => perform(this.#parts, work, files);
+    if (kind !== 'files' || !(action.type === 'undo' || (action.type === 'install' && action.isTrial))) return act();
+    const writing = this.#writing.then(act);
+    this.#writing = Promise.allSettled([writing]);
+    return writing;
   }
 
   #log({ service, kind, action: { type, version } }: Work, { problem, saved }: ActionResult): void {
@@ -169,7 +182,7 @@ export class VersionHost {
       return record(
         'info',
         'service.versionInstalled',
-        `${type === 'undo' ? 'undid' : 'installed'} ${what}${copies}`,
+        `${{ undo: 'undid', once: 'ran --once for' }[type as string] ?? 'installed'} ${what}${copies}`,
         fields,
       );
     if (this.#lastFailure !== what + problem) record('warn', 'service.versionFailed', `${what}: ${problem}`, fields);
@@ -198,8 +211,8 @@ export class VersionHost {
   async #inspect(): Promise<void> {
     if (this.#isInspecting) return;
     this.#isInspecting = true;
-    for (const { service, version, saved } of this.#keeper.filesAtRest(this.#parts.node.cib)) {
-      await this.#compare(service, version).catch((error: unknown) => this.#failed(error));
+    await this.#compareAll();
+    for (const { service, saved } of this.#keeper.filesAtRest(this.#parts.node.cib)) {
       const isDeleted =
         saved &&
         (await access(saved.directory).then(
@@ -209,9 +222,33 @@ export class VersionHost {
       if (isDeleted === true) this.#keeper.forgetSaved(service);
     }
     await this.#deleteUnneeded().catch((error: unknown) => this.#failed(error));
+    await this.#maker.adopt(() => this.#view).catch((error: unknown) => this.#failed(error));
     this.#isInspecting = false;
     this.#settled = undefined;
     this.#update();
+  }
+
+  async #compareFirst(): Promise<void> {
+    this.#firstComparison = 'begun';
+    await this.#compareNow();
+    this.#firstComparison = 'done';
+    this.#update();
+  }
+
+  #compareNow(ending?: Work): Promise<unknown> {
+    return Promise.race([this.#compareAll(ending), sleep(comparisonWaitMs, undefined, { ref: false })]);
+  }
+
+  /** One at a time, so that the latest result counts. The end of a release's command explains changes that were seen before it. */
+  #compareAll(ending?: Work): Promise<unknown> {
+    const compare = async (): Promise<void> => {
+      for (const { service, version } of this.#keeper.filesAtRest(this.#parts.node.cib, ending)) {
+        if (ending !== undefined && this.#compared.get(service)?.differs === true) this.#compared.delete(service);
+        await this.#compare(service, version).catch((error: unknown) => this.#failed(error));
+      }
+      this.#settled = undefined;
+    };
+    return (this.#comparing = this.#comparing.then(compare));
   }
 
   /** A comparison needs a process, so it waits for a sign of change. One that has overlapped with a change is repeated. */
@@ -219,24 +256,33 @@ export class VersionHost {
     const { roots = [], ...last } = this.#compared.get(service) ?? { version: '', stamp: '' };
     const stamp = await changeStamp(roots);
     if (last.version === version && last.stamp === stamp) return;
-    const found = await this.#parts.tasks.query<{ roots: readonly string[]; drift?: VersionReport['drift'] }>({
+    const { roots: compared, ...drift } = await this.#parts.tasks.query<Drift & { readonly roots: readonly string[] }>({
       name: 'version-drift',
-      input: { service, version },
+      input: { version },
     });
-    this.#compared.set(service, { version, roots: found.roots, stamp });
-    this.#keeper.noteDrift(service, version, found.drift);
+    this.#compared.set(service, { version, roots: compared, stamp, differs: drift.drift !== undefined });
+    this.#keeper.noteDrift(service, version, drift);
   }
 
-  /** Only a member with quorum knows which versions are current. */
+  /** Only a member with quorum knows which versions are current, and only their archives name the earlier ones. */
   async #deleteUnneeded(): Promise<void> {
-    const { node, state, wall } = this.#parts;
+    const { node, state, wall, tasks } = this.#parts;
     const names = (await readdir(archiveDirectory(state)).catch(ignoreCodes('ENOENT'))) ?? [];
     this.#hasArchives = names.length > 0;
+    const currentFiles = (): readonly string[] =>
+      [...versionsOf(node.cib.configuration).values()].flatMap(({ files }) => files ?? []);
+    for (const version of this.#kept.keys()) if (!currentFiles().includes(version)) this.#kept.delete(version);
+    const isKept = (version: string): boolean =>
+      this.#keeper.needed(node.cib).has(version) ||
+      this.#kept.values().some((all) => all.some((one) => one.version === version));
     for (const name of names) {
+      const [[version = ''], path] = [name.split('.'), join(archiveDirectory(state), name)];
+      if (isKept(version) || wall() - (await stat(path)).mtimeMs <= archiveKeptMs) continue;
+      for (const current of currentFiles().filter((one) => names.includes(one) && !this.#kept.has(one)))
+        this.#kept.set(current, await tasks.query({ name: 'version-kept', input: { version: current } }));
       const { quorum, isAgreed } = node.controller.state;
-      if (quorum !== 'held' || !isAgreed || this.#keeper.needed(node.cib).has(name.split('.')[0] ?? '')) continue;
-      const path = join(archiveDirectory(state), name);
-      if (wall() - (await stat(path)).mtimeMs > archiveKeptMs) await rm(path, { force: true });
+      const isKnown = quorum === 'held' && isAgreed && currentFiles().every((one) => this.#kept.has(one));
+      if (isKnown && !isKept(version)) await rm(path, { force: true });
     }
   }
 }

@@ -8,7 +8,13 @@ import { join } from 'node:path';
 import type { Gathered, VersionPart, VersionPartRequest } from '@systole/api';
 import type { Answer } from '@systole/crm';
 import { ignoreCodes } from '@systole/kernel';
-import { archiveBytes, archiveDirectory, storeArchive, versionOf } from '@systole/machine/versions/archives';
+import {
+  archiveBytes,
+  archiveDirectory,
+  deleteArchive,
+  storeArchive,
+  versionOf,
+} from '@systole/machine/versions/archives';
 import type { NodeRequest } from '@systole/node';
 import { treeLimits } from '@systole/services/versions/file-tree';
 import { unpackAnswers } from '../answers/unpack-answers.ts';
@@ -24,6 +30,8 @@ export interface TransferParts {
   /** The first one encrypts. */
   readonly keys: () => Promise<readonly { readonly id: number; readonly secret: Uint8Array }[]>;
   readonly request: (request: NodeRequest) => Promise<Answer>;
+  /** @throws Error if this node would refuse these files of a service. */
+  readonly rehearse: (service: string, version: string) => Promise<unknown>;
 }
 
 export class VersionTransfer {
@@ -35,8 +43,9 @@ export class VersionTransfer {
   }
 
   /** Undefined if this member does not have the version, or another one was asked. */
-  async reply({ version, node, offset = 0 }: VersionPartRequest): Promise<VersionPart | undefined> {
+  async reply({ version, node, offset = 0, rehearsalFor }: VersionPartRequest): Promise<VersionPart | undefined> {
     const { self, state, keys } = this.#parts;
+    if (rehearsalFor !== undefined) return await this.#rehearse(rehearsalFor, version);
     if ((node ?? self) !== self) return undefined;
     await using file = await open(join(archiveDirectory(state), version)).catch(ignoreCodes('ENOENT'));
     if (file === undefined) return undefined;
@@ -60,6 +69,25 @@ export class VersionTransfer {
     const copying = this.#last.then(() => this.#copy(version));
     this.#last = Promise.allSettled([copying]);
     await copying;
+  }
+
+  /** For a dry run. The members that are missing from the result have not responded in time. */
+  async rehearseEverywhere(service: string, version: string): Promise<Gathered['parts']> {
+    return (await this.#ask({ version, rehearsalFor: service })).filter(({ versionPart }) => versionPart !== undefined);
+  }
+
+  async #rehearse(service: string, version: string): Promise<VersionPart> {
+    const { state, rehearse } = this.#parts;
+    const wasStored = (await archiveBytes(state, version)) !== undefined;
+    await this.fetch(version);
+    try {
+      await rehearse(service, version);
+      return { bytes: 0 };
+    } catch (error) {
+      return { bytes: 0, objection: (error as Error).message };
+    } finally {
+      if (!wasStored) await deleteArchive(state, version);
+    }
   }
 
   async #copy(version: string): Promise<void> {

@@ -1,6 +1,7 @@
 /**
  * S160: a service starts only with a whole version that is current or on trial, unless no other member has one. S161: after the faults,
- * every disk and every running instance has the current version. S162: a version alone, good or bad, does not interrupt a hot standby.
+ * every disk and every running instance has the current version. S162: a version alone, good or bad, does not interrupt a hot standby,
+ * and a release does not move a single instance. S163: a release becomes current only after its test, and its `--once` never runs twice.
  */
 import { type Cib, resourceIdOf, type VersionKind, versionKinds, versionsOf } from '@systole/cib';
 import { rolloutsIn } from '@systole/services/versions/rollouts';
@@ -22,7 +23,12 @@ export function versionLaws({ resources, nodes }: ClusterSettings): readonly Law
   const [disks, loaded] = [new Map<string, string>(), new Map<string, string>()];
   /** By `MACHINE KIND`, when the disk last had an acceptable version. */
   const acceptableAt = new Map<string, number>();
-  let isUndisturbed = true;
+  let [isUndisturbed, hasFiles] = [true, false];
+  /** Where the server has last started. */
+  let home: number | undefined;
+  /** By version, the machines on which its test has passed. */
+  const tested = new Map<string, Set<number>>();
+  const [migrated, committed] = [new Set<string>(), new Set([initial])];
 
   const currentOn = (machine: number, kind: VersionKind): string => {
     const cib = cibs.get(machine);
@@ -49,7 +55,7 @@ export function versionLaws({ resources, nodes }: ClusterSettings): readonly Law
     if (event.type === 'version') {
       const key = `${event.machine} ${event.kind}`;
       if (event.what === 'installed') disks.set(key, event.version);
-      else loaded.set(key, disks.get(key) ?? initial);
+      else if (event.what === 'reloaded') loaded.set(key, disks.get(key) ?? initial);
     }
     if (event.type !== 'service' || event.resource !== server || event.after !== 'starting') return undefined;
     const { machine } = event;
@@ -90,12 +96,39 @@ export function versionLaws({ resources, nodes }: ClusterSettings): readonly Law
     if (event.type === 'quiet') isUndisturbed = false;
     if (event.type === 'fault')
       isUndisturbed &&= event.fault.kind === 'operator' && event.fault.command.type === 'version';
+    if (event.type === 'version' && event.kind === 'files') hasFiles = true;
+    if (event.type === 'service' && event.resource === server && event.after === 'starting') {
+      const from = home ?? event.machine;
+      home = event.machine;
+      if (isUndisturbed && address === undefined && !hasFiles && from !== home)
+        return `a release has moved ${server} from ${world.nameOf(from)} to ${world.nameOf(home)}`;
+    }
     if (!isUndisturbed || address === undefined) return undefined;
     const isStopped = event.type === 'service' && event.resource === server && event.after === 'stopping';
     const isReplaced = event.type === 'version' && event.kind === 'release' && event.version === 'mixed';
     return (isStopped || isReplaced) && runs(world, event.machine, address)
       ? `${server} is ${isStopped ? 'stopped' : 'replaced'} on ${world.nameOf(event.machine)}, which still has ${address}`
       : undefined;
+  };
+
+  const proves: Law['see'] = (event, world) => {
+    if (event.type === 'version' && event.what === 'tested')
+      tested.getOrInsert(event.version, new Set()).add(event.machine);
+    if (event.type === 'version' && event.what === 'migrated') {
+      if (migrated.has(event.version))
+        return `the --once of ${event.version} runs again on ${world.nameOf(event.machine)}`;
+      migrated.add(event.version);
+    }
+    const version = event.type === 'cib' ? versionsOf(event.cib.configuration).get(name)?.release : undefined;
+    if (version === undefined || committed.has(version)) return undefined;
+    committed.add(version);
+    const passed = tested.get(version);
+    if (passed === undefined) return `the release ${version} is current, but has never passed its test`;
+    // After a fault, the cluster may not know yet of an instance that has just started.
+    const untested = machines.find((one) => isUndisturbed && runs(world, one, server) && !passed.has(one));
+    return untested === undefined
+      ? undefined
+      : `the release ${version} is current, but untested on ${world.nameOf(untested)}`;
   };
 
   return [
@@ -105,6 +138,15 @@ export function versionLaws({ resources, nodes }: ClusterSettings): readonly Law
       see: starts,
     },
     { id: 'S161', statement: 'every node ends up with the current version, and runs it', see: converges },
-    { id: 'S162', statement: 'a new version does not interrupt a hot standby', see: serves },
+    {
+      id: 'S162',
+      statement: 'a new version does not interrupt a hot standby, and a release causes no failover',
+      see: serves,
+    },
+    {
+      id: 'S163',
+      statement: 'a release becomes current only after its test, and its --once runs at most once',
+      see: proves,
+    },
   ];
 }
