@@ -89,7 +89,7 @@ const marginMs = 30_000;
 const endedMs = 10_000;
 
 /** How long a procedure waits for the run of a job before it is rolled back. It keeps the turn meanwhile. */
-const runWaitMs = 3_600_000;
+export const runWaitMs = 3_600_000;
 
 /** Concurrent procedures share a situation, and evaluating its CIB is most of the cost of a move. */
 const states = new WeakMap<Situation, ClusterState>();

@@ -1,6 +1,9 @@
 /** One node's turn in a rollout: it installs the version, restarts its instances if they need that, and tests them. */
-import { reasonCodes } from '@systole/cib';
+import { type CurrentRun, describeCurrentRun, prerequisitesOf, reasonCodes } from '@systole/cib';
+import { isForced } from '@systole/procedures/driven-record';
 import { done, isSettled } from '@systole/procedures/driven-steps';
+import { runWaitMs } from '@systole/procedures/driven/advance';
+import { runsOn } from '@systole/procedures/job-runs';
 import type { Rollout } from '../versions/rollouts.ts';
 import { holdersOf, monitorsOn } from './copies.ts';
 import { readingLog } from './health.ts';
@@ -91,8 +94,24 @@ export function awaitInstalled(round: ServiceRound, plan: RolloutPlan, node: str
   };
 }
 
+/** An installation takes the instance out of service without any edit, so the driver cannot see that it would end a companion's run. */
+function runInTheWay({ cib, procedure }: ServiceRound, plan: RolloutPlan, node: string): CurrentRun | undefined {
+  if (plan.kind === 'files' || isForced(procedure)) return undefined;
+  const names = plansOf(plan).map(({ service }) => service);
+  return runsOn(cib, node).find(
+    ({ job }) =>
+      job.resource !== procedure.data?.['caller'] &&
+      prerequisitesOf(cib.configuration, job.name, 'with').some(({ name }) => names.includes(name)),
+  );
+}
+
 function install(round: ServiceRound, plan: RolloutPlan, node: string): ServiceDecision {
   if (hasHadTurn(round, plan, node)) return awaitInstalled(round, plan, node);
+  const run = runInTheWay(round, plan, node);
+  if (run !== undefined) {
+    const text = `waiting for ${describeCurrentRun(run)}`;
+    return round.procedure.step === text ? undefined : { isDone: false, text };
+  }
   const isOnce = runsOnce(round, plan, node);
   const including = (rollout: Rollout): Rollout => ({
     ...rollout,
@@ -136,6 +155,7 @@ const rollOn = (roll: RollPlan, node: string): RollPlan => ({ ...roll, nodes: [n
 /** The steps for whichever node is next. They do nothing if none is left. */
 export function turnSteps(plan: RolloutPlan): readonly ServiceStep[] {
   const text = `updating ${namesOf(plan)}`;
+  const installMs = Math.max(timeoutOf(plan), plan.kind === 'release' ? runWaitMs : 0);
   const inTurn = (nodes: readonly string[], decide: OnNode, timeoutMs = timeoutOf(plan)): ServiceAction => ({
     text,
     timeoutMs,
@@ -176,7 +196,10 @@ export function turnSteps(plan: RolloutPlan): readonly ServiceStep[] {
   return [
     { text, decide: choose },
     ...plansOf(plan).map(admitting),
-    { ...inTurn(plannedNodes(plan), (round, node) => install(round, plan, node)), explain: readingLog(plan.service) },
+    {
+      ...inTurn(plannedNodes(plan), (round, node) => install(round, plan, node), installMs),
+      explain: readingLog(plan.service),
+    },
     ...plansOf(plan).flatMap(loading),
   ];
 }

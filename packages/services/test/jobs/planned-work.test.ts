@@ -12,7 +12,9 @@ import { isDelayed } from '../../src/jobs/delay.ts';
 import { planRoll } from '../../src/steps/begin-deploy.ts';
 import { kinds } from '../../src/steps/kinds.ts';
 import type { ServiceMemory } from '../../src/steps/memory.ts';
+import { withRollout } from '../../src/steps/rollout.ts';
 import { added, service } from '../definition/support.ts';
+import { decisionOf } from '../steps/volume-support.ts';
 
 const empty = cluster([fence]);
 const configuration = [
@@ -52,6 +54,14 @@ test('a reboot waits for the runs on its node, unless it is forced', () => {
     obstacleTo({ node, isForced }, { cib: running, present, isIdle: true, loss: [] });
   expect(obstacle('n1')).toBe('the run of the job payroll on n1 is in progress');
   expect([obstacle('n3'), obstacle('n1', true)]).toEqual([undefined, undefined]);
+});
+
+test("a release is not installed beside a companion's run", () => {
+  const plan = { service: 'site', kind: 'release', version: 'aaaaaaaaaaaa', planned: ['n1', 'n2'] } as const;
+  const install = (cib: Cib, turn: string) => decisionOf(withRollout(plan, []).at(3), cib, { memory: { turn } });
+  expect(install(running, 'n1')).toEqual({ isDone: false, text: 'waiting for the run of the job payroll on n1' });
+  expect(install(running, 'n2')).toHaveProperty('memory.rollout.nodes', ['n2']);
+  expect(install(withRuns(idle, 'succeeded'), 'n1')).toHaveProperty('memory.rollout.nodes', ['n1']);
 });
 
 describe('a deploy', () => {
