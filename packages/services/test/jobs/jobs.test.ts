@@ -1,15 +1,17 @@
 /** The definition of a job and of `--with`, and what is reported about runs. */
 import type { ResourceRow } from '@systole/api';
-import { emptyCib, emptyConfiguration, type JobRecord, jobsOf, recoveryClass } from '@systole/cib';
+import { type Configuration, emptyCib, emptyConfiguration, type JobRecord, jobsOf, recoveryClass } from '@systole/cib';
 import { jobFindings } from '@systole/diagnostics/findings/jobs';
 import { expect, test } from 'vitest';
 import { configured } from '../../../cli/test/support.ts';
+import { withChangedService } from '../../src/definition/apply.ts';
 import { stagesOf } from '../../src/definition/change-plan.ts';
 import { needNoDependents } from '../../src/definition/removal.ts';
+import { wholeRequest } from '../../src/definition/request.ts';
 import { jobRows, lateAfterS } from '../../src/jobs/job-rows.ts';
 import { withDismissal, withEnding } from '../../src/jobs/records.ts';
 import { requestRun } from '../../src/jobs/request-run.ts';
-import { added, change, service, surveyed } from '../definition/support.ts';
+import { added, change, loaded, service, surveyed } from '../definition/support.ts';
 
 const database = configured('primitive pg ocf:systole:stateful\nclone db pg meta promotable=true', emptyConfiguration);
 const backup = added(service('backup --command dump --schedule 03:00 --with db'), database);
@@ -120,4 +122,14 @@ test('a run is requested only if it can begin', () => {
 test('the status has no output of a run, even if its record has', () => {
   const runs = failed.runs.map((run) => ({ ...run, output: 'password' }));
   expect(JSON.stringify(stateWith({ ...failed, runs }, 500))).not.toContain('password');
+});
+
+test('a job that was stored without a declaration still has no data, and matches its file', () => {
+  const line = 'dump --command dump --schedule daily';
+  const stored = JSON.stringify(added(service(`${line} --no-data`)).configuration).replace(' no-data', '');
+  const configuration = JSON.parse(stored) as Configuration;
+  const existing = loaded(configuration, 'dump');
+  expect([existing.stored['no-data'], existing.current['no-data']]).toEqual([undefined, true]);
+  const request = wholeRequest('dump', existing, service(line).definition);
+  expect(withChangedService(configuration, request, surveyed(request))).toBe(configuration);
 });
