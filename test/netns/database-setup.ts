@@ -36,7 +36,7 @@ const databases = {
     other: [`mariadb -e 'CREATE DATABASE precious'`, `mariadb -e 'DROP DATABASE precious'`, 'the database precious'],
     write: `${mariadb} "INSERT INTO orders VALUES ($i)"`,
     read: `${mariadb} 'SELECT number FROM orders'`,
-    isSandboxed: 'true',
+    isSandboxed: `nsenter -t $pid -m test ! -w /etc`,
     isEncrypted: `mariadb -Ee 'SHOW SLAVE STATUS' | grep -q 'Master_SSL_Allowed: Yes'`,
   },
 } as const;
@@ -160,6 +160,8 @@ export function describeDatabaseSetup(kind: keyof typeof databases): void {
       await cluster.sh('n2', `systole service move ${kind} n3`);
       await expectNoLoss();
 
+      // Otherwise the frozen server would be restarted as the primary.
+      await eventually(async () => expect(await output('n2', 'systole status')).toContain('standby n2: in sync'));
       await cluster.sh('n3', `kill -STOP "$(cut -d ' ' -f 1 /run/resource-agents/${kind}-${kind}-server/pid)"`);
       await eventually(async () =>
         expect(await output('n2', 'systole status')).toMatch(/does not respond[^]*standby n3: in sync/u),

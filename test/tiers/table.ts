@@ -53,6 +53,7 @@ export const testFiles: Readonly<Record<string, Row>> = {
   'packages/daemon/test/usage.test.ts': { tier: 'ci' },
   'packages/linux/test/processes/process-mark.test.ts': { tier: 'ci' },
   'packages/linux/test/processes/process-runner.test.ts': { tier: 'ci' },
+  'packages/machine/test/mariadb-rehearsal.test.ts': { tier: 'ci' },
   'packages/machine/test/units/reload-units.test.ts': { tier: 'gate' },
   'packages/messaging/contract/corosync.test.ts': { tier: 'ci' },
   'packages/messaging/test/damping.test.ts': { tier: 'ci' },

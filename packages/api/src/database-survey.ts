@@ -12,6 +12,8 @@ export interface DatabaseSurveyRequest {
   readonly resource: string;
   /** Its parameters. Each member fills in those that describe the distribution's layout. */
   readonly parameters: Readonly<Record<string, string>>;
+  /** Instead of the inspection, tries the agent's steps on a temporary server with the same settings. */
+  readonly isRehearsal?: boolean;
 }
 
 const text = Type.String({ maxLength: 4096 });
@@ -22,4 +24,5 @@ export const databaseSurveySchema = strictObject({
   kind: Type.Enum(['redis', 'mariadb']),
   resource: Type.String({ pattern: '^\\w[^/\\s]{0,199}$' }),
   parameters: Type.Record(Type.String(), text),
+  isRehearsal: Type.Optional(Type.Boolean()),
 });

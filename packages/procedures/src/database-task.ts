@@ -48,6 +48,8 @@ export interface DatabaseFacts {
 export interface DatabaseAnswer {
   /** Absent if the server is not installed. */
   readonly server?: DatabaseFacts;
+  /** The only answer to a rehearsal: the step that has failed, and why. */
+  readonly rehearsalFailure?: string;
 }
 
 export interface ServerHandover extends DatabaseServer {

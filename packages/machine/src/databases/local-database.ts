@@ -17,6 +17,8 @@ export interface LocalDatabase {
   /** What it has that a new server would not. */
   contents(): Promise<readonly string[]>;
   inspect(hasCredentials: boolean): Promise<Pick<DatabaseFacts, 'release' | 'paths' | 'problems' | 'asPrimary'>>;
+  /** Runs the agent's steps on a temporary server with the same settings. Returns what has failed. */
+  rehearse?(): Promise<string | undefined>;
   /** The text of the configuration files that the standbys get, by path. */
   sharedSettings(): Promise<Readonly<Record<string, string>>>;
   /** Changes its configuration for the cluster. A standby gets the primary's `shared` settings. */

@@ -5,9 +5,9 @@ import { SystoleError } from '@systole/kernel';
 import { describeProcesses } from '@systole/linux/processes/living-processes';
 import { accounts, isOperatorsAccount } from '@systole/ra/mariadb/accounts';
 import { systemDatabases, weakTableQueries } from '@systole/ra/mariadb/inspection';
+import { printOptions, readOptions } from '@systole/ra/mariadb/options';
 import { isListening } from '@systole/ra/mariadb/socket';
 import { type Layout, layoutOf, readSettings, type Settings, unverified } from '@systole/ra/mariadb/settings';
-import { type MariadbOptions, parseOptions } from '@systole/ra/replication/mariadb-options';
 import { checkMariadb, type RunningMariadb, seriesOf } from '@systole/services/databases/mariadb-checks';
 import { runAs } from '../postgresql/local-server.ts';
 import { runFile, runFileSync } from '../system/run-file.ts';
@@ -79,8 +79,8 @@ function removeAccounts(server: MariadbClient): void {
     server.query(`SET sql_log_bin = 0; DROP TABLE IF EXISTS mysql.systole_check; DROP USER ${own.join()}`);
 }
 
-const readOptions = async ({ defaults }: Settings): Promise<MariadbOptions> =>
-  parseOptions((await runFile('my_print_defaults', [...defaults, '--mysqld'])).stdout);
+const run = async ([program = '', ...args]: readonly string[]): Promise<string> =>
+  (await runFile(program, args)).stdout;
 
 const isInstalled = (program: string): boolean => runFileSync('sh', ['-c', 'command -v "$0"', program]).status === 0;
 
@@ -88,7 +88,7 @@ export async function localMariadb(given: LocalDatabase['parameters']): Promise<
   const version = /Ver (\d+\.\d+\.\d+)/u.exec(runFileSync('mariadbd', ['--no-defaults', '--version']).stdout)?.[1];
   if (version === undefined) return undefined;
   const settings = readSettings(given);
-  const options = await readOptions(settings);
+  const options = await readOptions(run, settings);
   const layout = layoutOf(options);
   const server = new MariadbClient(settings, layout);
   const isRunning = (): Promise<boolean> => isListening(layout.socket);
@@ -116,11 +116,15 @@ export async function localMariadb(given: LocalDatabase['parameters']): Promise<
         hasData: databasesIn(layout).length > 0,
       }),
     }),
+    rehearse: async () => {
+      const { rehearseMariadb } = await import('./mariadb-rehearsal.ts');
+      return await rehearseMariadb(settings.user, await printOptions(run, settings), layout.directory);
+    },
     sharedSettings: () => Promise.resolve(sharedFiles(settings, options)),
     configure: async (shared) => {
       if (shared === undefined) return;
       await installFiles(settings, shared);
-      const { work } = layoutOf(await readOptions(settings));
+      const { work } = layoutOf(await readOptions(run, settings));
       if (existsSync(work)) runAs(settings.user, ['sh', '-ec', ': >"$0/$1"; sync "$0"', work, unverified]);
     },
     restoreSettings: (isPrimary) => (isPrimary ? Promise.resolve() : restoreFiles(settings)),

@@ -21,6 +21,7 @@ const directoryOf = ({ resource, parameters }: DatabaseServer): string =>
 async function survey(request: DatabaseSurveyRequest): Promise<DatabaseAnswer> {
   const server = await find(request);
   if (server === undefined) return {};
+  if (request.isRehearsal === true) return defined({ rehearsalFailure: await server.rehearse?.() });
   const secrets = readSecrets(directoryOf(request));
   const hasCredentials = secrets !== undefined;
   const { bavail, bsize } = statfsSync(server.dataDirectory);

@@ -3,9 +3,10 @@ import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { exitCode } from '@systole/kernel';
 import { fullDisk, now, readOwnedFile } from '../../drivers/replication/instance.ts';
+import { launchServer } from '../../drivers/replication/launcher.ts';
 import { isTrue } from '../../src/ocf-values.ts';
 import { announceStart, rememberExpected } from '../../src/replication/actions.ts';
-import { type MariadbOptions, parseOptions, unsafeOptions } from '../../src/replication/mariadb-options.ts';
+import { type MariadbOptions, unsafeOptions } from '../../src/replication/mariadb-options.ts';
 import { otherPrimary, standbysInSync, type View } from '../../src/replication/member.ts';
 import { tendStandby } from '../../src/replication/standby.ts';
 import type { AgentAnswer } from '../../src/resident.ts';
@@ -17,6 +18,7 @@ import { prepareData } from './files.ts';
 import { formatGtids, parseGtids } from './gtid.ts';
 import { inspect } from './inspection.ts';
 import { trustFileOf } from './peer-trust.ts';
+import { pathsOf, readOptions } from './options.ts';
 import { saveLogs } from './rewind.ts';
 import { newStandbyId } from './roles.ts';
 import type { MariadbServer } from './server.ts';
@@ -31,8 +33,9 @@ const listenPollMs = 50;
 /** The packaged unit creates this at each start. */
 const runtimeDirectory = /^(?:\/var)?\/run\/(?:mysqld|mariadb)$/u;
 
-async function readOptions({ instance, settings: { defaults, port } }: MariadbServer): Promise<MariadbOptions> {
-  const options = parseOptions(await instance.run(['my_print_defaults', ...defaults, '--mysqld']));
+export async function optionsOf({ instance, settings }: MariadbServer): Promise<MariadbOptions> {
+  const { port } = settings;
+  const options = await readOptions((argv) => instance.run(argv), settings);
   return port === undefined ? options : new Map([...options, ['port', port]]);
 }
 
@@ -55,12 +58,12 @@ export async function validate(server: MariadbServer): Promise<AgentAnswer> {
       code: exitCode.installed,
       reason: `the credentials in ${credentials} are missing; run: systole mariadb setup`,
     };
-  const [unsafe] = unsafeOptions(await readOptions(server));
+  const [unsafe] = unsafeOptions(await optionsOf(server));
   return unsafe === undefined ? { code: exitCode.ok } : { code: exitCode.arguments, reason: unsafe };
 }
 
 /** If the server has a certificate of its own, its issuer is trusted too. The operator's `init-file` runs after the agent's. */
-async function writeFiles(server: MariadbServer, options: MariadbOptions): Promise<void> {
+export async function writeFiles(server: MariadbServer, options: MariadbOptions): Promise<void> {
   const { instance, settings, layout, secret } = server;
   const read = async (path: string | undefined): Promise<string> =>
     (path ? await readOwnedFile(resolve(layout.directory, path)) : undefined) ?? '';
@@ -83,7 +86,7 @@ export const hasOtherServer = ({ instance }: MariadbServer, view: View): boolean
 /** Returns what the cluster knew before the start. */
 export async function launch(server: MariadbServer): Promise<View> {
   const { instance, settings } = server;
-  const options = await readOptions(server);
+  const options = await optionsOf(server);
   const layout = layoutOf(options);
   await terminate(server, 0);
   if (await isListening(layout.socket))
@@ -109,7 +112,8 @@ export async function launch(server: MariadbServer): Promise<View> {
     otherPrimary(instance, view) !== undefined && !(await hasUnsyncedWrites(server)) && (await saveLogs(server));
   if (rewinds) instance.marks.set('rewinding', '');
   const own = [`--server-id=${newStandbyId()}`, `--init-rpl-role=${rewinds ? 'SLAVE' : 'MASTER'}`];
-  await instance.launch(['mariadbd', ...serverArguments(settings, options), ...own]);
+  const argv = ['mariadbd', ...serverArguments(settings, options), ...own];
+  await launchServer(instance, { units: ['mariadb'], argv, ...pathsOf(layout, options) });
   await startSender(server);
   return view;
 }

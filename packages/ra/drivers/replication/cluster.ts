@@ -15,6 +15,9 @@ import type { AgentCall } from '../../src/resident.ts';
 import { runTool, socketOf } from './daemon-tool.ts';
 import { awaiting } from './steps.ts';
 
+/** Stands for a node in a rehearsal, which needs no daemon. */
+export const loopback = '127.0.0.1';
+
 /** The exit code of a query for an attribute that no node has. */
 const noSuchAttribute = 105;
 
@@ -68,6 +71,7 @@ export class ClusterTools implements Cluster {
    * A remote node is on no link, and is reached by its name.
    */
   async addressOf(node: string): Promise<string> {
+    if (node === loopback) return node;
     this.#addresses ??= parseAddresses(await this.#read(['corosync-cmapctl', 'nodelist.node.']));
     return this.#addresses.get(node) ?? node;
   }

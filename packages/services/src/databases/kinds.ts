@@ -12,6 +12,8 @@ export interface KindDescription {
   readonly isTlsOptional: boolean;
   /** The address starts after the promotion, which disconnects all clients. */
   readonly awaitsPromotion: boolean;
+  /** Its setup rehearses on a temporary server. */
+  readonly isRehearsed: boolean;
   /** The path of the settings that must be the same on all nodes. */
   readonly settingsOf: (parameters: Readonly<Record<string, string>>) => string;
 }
@@ -26,6 +28,7 @@ export const databaseKinds: Readonly<Record<DatabaseKind, KindDescription>> = {
       'op monitor interval=3s timeout=30s op monitor interval=2s role=Promoted timeout=30s',
     isTlsOptional: true,
     awaitsPromotion: false,
+    isRehearsed: false,
     settingsOf: ({ config = '/etc/redis/redis.conf' }) => config,
   },
   mariadb: {
@@ -37,6 +40,7 @@ export const databaseKinds: Readonly<Record<DatabaseKind, KindDescription>> = {
       'op monitor interval=3s timeout=60s op monitor interval=2s role=Promoted timeout=30s',
     isTlsOptional: false,
     awaitsPromotion: true,
+    isRehearsed: true,
     settingsOf: ({ config = '/etc/mysql/mariadb.conf.d' }) => config,
   },
 };

@@ -24,7 +24,7 @@ import { present } from '../../host/time-zone.ts';
 import { admitLocally, overrideOf, printWarnings } from '../../shell/admission.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
-import { askServers, enforce, handoverOf, judgeStandby } from './preflight.ts';
+import { askServers, enforce, handoverOf, judgeStandby, rehearseOn } from './preflight.ts';
 import type { SetupOptions, SetupPlan, SetupRequest } from './request.ts';
 
 export const differencesOfNew = (options: SetupOptions): readonly Difference[] =>
@@ -100,6 +100,7 @@ export async function planNew(
     context.remark('warning: fencing is disabled, so a split brain can leave two primaries');
   // The daemon would refuse the same, but only after the server has been stopped.
   printWarnings(context, await admitLocally(cib, complete, overrideOf(context)));
+  await rehearseOn(context, database, primary);
   const existing = unconditionalValues(configuration.options);
   const properties = [...unconditionalValues(alone.options).keys(), recordProperty(resource)].filter(
     (one) => !existing.has(one),

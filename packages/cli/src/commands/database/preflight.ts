@@ -12,8 +12,9 @@ export async function askServers(
   context: Context,
   { kind, resource, parameters }: DatabaseServer,
   nodes: readonly string[],
-): Promise<readonly Surveyed[]> {
-  const request = { name: resource, database: { id: randomUUID(), nodes, kind, resource, parameters } };
+  question: { readonly isRehearsal?: true } = {},
+): Promise<readonly (Surveyed & DatabaseAnswer)[]> {
+  const request = { name: resource, database: { id: randomUUID(), nodes, kind, resource, parameters, ...question } };
   // The daemons limit the time of an inspection.
   for (;;) {
     const replies = await survey(context, request);
@@ -50,6 +51,16 @@ export function enforce(context: Context, { kind }: DatabaseServer, judged: read
   }
   for (const { on, verdict } of judged)
     for (const text of [...verdict.risks, ...verdict.warnings]) context.remark(`warning: ${on.node}: ${text}`);
+}
+
+/** The temporary server lacks the real one's data, so `--force` accepts a failure. @throws SystoleError `refused` */
+export async function rehearseOn(context: Context, database: DatabaseServer, primary: Installed): Promise<void> {
+  if (!databaseKinds[database.kind].isRehearsed) return;
+  const [answer] = await askServers(context, database, [primary.node], { isRehearsal: true });
+  const cause = answer?.rehearsalFailure ?? answer?.problem;
+  if (cause === undefined) return;
+  const risks = [`a rehearsal on a temporary server with the same option files has failed: ${cause}`];
+  enforce(context, database, [{ on: primary, verdict: { problems: [], risks, warnings: [] } }]);
 }
 
 /** Only the nodes of one database have the same credentials. */
