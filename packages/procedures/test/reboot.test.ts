@@ -407,6 +407,7 @@ describe('a command that waits for the turn', () => {
 test.each([
   [true, 'r-xp 00026000 fe:01 1234       /usr/lib/x86_64-linux-gnu/libc.so.6 (deleted)'],
   [false, 'r-xp 00026000 fe:01 1234       /usr/lib/x86_64-linux-gnu/libc.so.6'],
+  [true, 'r-xp 00002000 fe:01 1234       / (deleted)'],
   [false, 'rw-s 00000000 00:01 5       /var/lib/data (deleted)'],
   [false, 'r-xs 00000000 00:01 5       /memfd:jit (deleted)'],
 ])('a process runs replaced code (%s) if it maps %s', (isReplaced, line) => {

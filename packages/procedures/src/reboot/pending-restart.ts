@@ -12,9 +12,12 @@ export interface MachineFiles {
   readonly changedAt: (path: string) => Promise<number | undefined>;
 }
 
-/** Whether a process, given the text of its `/proc/PID/maps`, runs a program or library that an update has replaced. */
+/**
+ * Whether a process, given the text of its `/proc/PID/maps`, runs a program or library that an update has replaced. A file that a
+ * sandbox has mounted on its own, as `ExecPaths` does, then has the path `/`.
+ */
 export const runsReplacedCode = (maps: string): boolean =>
-  /^\S+ ..x. .* \/(?!memfd:|dev\/|SYSV|tmp\/|run\/|var\/tmp\/|\[)\S.* \(deleted\)$/m.test(maps);
+  /^\S+ ..x. .* \/(?!memfd:|dev\/|SYSV|tmp\/|run\/|var\/tmp\/|\[)(?:\S.*)? \(deleted\)$/m.test(maps);
 
 /** Only the main process counts. A restart replaces its helpers too, and does not affect other processes in its unit. */
 export const isDaemonRestartRequired = async (files: MachineFiles, mainPid: number | string): Promise<boolean> =>
