@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { chmodSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { rehearse } from '@systole/ra/mariadb/rehearsal';
-import { scratchOptions } from '@systole/services/databases/mariadb-scratch';
 import { runFile } from '../system/run-file.ts';
 import { newSecrets, storeSecrets } from './credentials.ts';
+import { scratchOptions } from './mariadb-scratch.ts';
 
 /** The machine may be busy with the real server. */
 const responseS = 30;

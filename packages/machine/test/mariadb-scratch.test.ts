@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { scratchOptions } from '../../src/databases/mariadb-scratch.ts';
+import { scratchOptions } from '../src/databases/mariadb-scratch.ts';
 
 const inherited = (...options: readonly string[]): readonly string[] =>
   scratchOptions(options.map((one) => `--${one}\n`).join(''), '/data', '/scratch')
