@@ -31,7 +31,7 @@ async function examine(server: MariadbServer, primary: string, link: Link | unde
   if (!gtid.isContained(received, log.state))
     return { relation: 'diverged', cause: { key: 'writes', text: 'something keeps writing to this standby' } };
   if (link !== undefined && hasOtherData(link)) {
-    const text = (link.status['Last_SQL_Error'] ?? '').slice(0, errorLengthMax);
+    const text = (link.status['Last_SQL_Error'] ?? '').replace(/; handler error.*/su, '').slice(0, errorLengthMax);
     return { relation: 'diverged', isMismatch: true, cause: { key: `error ${errorOf(link, 'SQL')}`, text } };
   }
   const lost = (await lostFilesHeldBy(server)).get(primary);
