@@ -1,6 +1,7 @@
 /** The `mariadb` agent after restarts, power cuts and an administrator's statements, and the limits of its repairs. */
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { blockCommits, disconnectClients } from '../agents/mariadb/clients.ts';
 import { checkCommit } from '../agents/mariadb/commit-check.ts';
 import { countAttempt } from '../agents/mariadb/copy-limit.ts';
 import { enforcePrimarySettings, noteSchema, recoverFromPowerCut, schemaStamp } from '../agents/mariadb/durability.ts';
@@ -63,6 +64,7 @@ test('a relay log with a gap is not applied, and a forced promotion keeps it', a
   lose(nodes, 'a');
   await nodes.act('b', tendStandby);
   expect(nodes.get('db-position@b')).toBe('1 15 aof');
+  await expect(nodes.act('b', ({ driver }) => driver.promote())).rejects.toThrow('has not applied its relay log');
   nodes.set('db-data-status@b', 'FORCED');
   await nodes.act('b', promote);
   expect([nodes.server('b').applied, keptOn(nodes, 'b')]).toEqual([10, [expect.stringMatching(/-relay-log$/u)]]);
@@ -232,4 +234,23 @@ test('a primary whose commits have been blocked for too long says so, until one 
   expect((await nodes.use('a', checkCommit)).problem).toMatch(/no commit has succeeded .* a lock/u);
   nodes.server('a').checks += 1;
   expect(await nodes.use('a', checkCommit)).toEqual({ hasCommitted: true });
+});
+
+test('disconnecting clients confirms no waiting commit, and spares the standbys', async () => {
+  const nodes = await replicating('b');
+  const a = nodes.server('a');
+  for (const disconnect of [disconnectClients, blockCommits]) {
+    for (const _ of ['leader', 'follower']) a.connect('app');
+    await nodes.use<unknown>('a', disconnect);
+    expect([[...a.connections.values()], a.hasAcknowledgedAlone]).toEqual([['systole_replica_b'], false]);
+  }
+});
+
+test.for([
+  [4, '100', 'in-sync lag=4s'],
+  [35, '-INFINITY', 'catching-up lag=30s: applying its backlog [code=intact]'],
+] as const)('a standby that is %i s behind in applying has the score %s', async ([backlogS, score, report]) => {
+  const nodes = await replicating('b');
+  await nodes.act('b', (member, observed, view) => tendStandby(member, { ...observed, backlogS }, view));
+  expect([nodes.get('score@b'), nodes.get('replication-db@b')]).toEqual([score, report]);
 });
