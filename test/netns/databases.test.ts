@@ -11,7 +11,7 @@ const cases = [
   {
     name: 'redis',
     settings: /no snapshots|idle timeout/u,
-    faults: ['isolated primary', 'cold start with a dead standby'],
+    faults: ['isolated primary', 'dead primary while DNS is silent'],
   },
   {
     name: 'mariadb',

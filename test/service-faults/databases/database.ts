@@ -25,6 +25,8 @@ export interface Database extends Pick<
   readonly replicationPort?: number;
   /** The mount point of the data disk. */
   readonly dataDirectory: string;
+  /** The server's own directory on that disk, if the disk also has other files. */
+  readonly serverDirectory?: string;
   readonly hasStrictMode: boolean;
   /** If replication is asynchronous: the manual's limit for a failover. */
   readonly lossMsMax?: number;

@@ -83,7 +83,7 @@ async function coldStartWithoutStandby(scene: Scene): Promise<void> {
 /** The cluster may wait for an operator. If it promotes a standby by itself, that one must have every write. */
 async function coldStartWithEmptyPrimary(scene: Scene, database: Database): Promise<void> {
   const { cluster, active, standby } = scene;
-  await cluster.sh(active, atNextBoot(emptyDisk(database)));
+  await cluster.sh(active, loseData(database));
   // One standby has received more than the other, but has applied less.
   await cluster.sh(standby, database.delayApplying);
   await sleep(2000);
@@ -131,7 +131,9 @@ rm -f /etc/resolv.conf; echo nameserver 10.77.0.250 >/etc/resolv.conf`,
   await meanwhile();
 }
 
-const emptyDisk = ({ dataDirectory }: Database): string => `find ${dataDirectory} -mindepth 1 -delete`;
+const empty = (directory: string): string => `find ${directory} -mindepth 1 -delete`;
+
+const loseData = (database: Database): string => atNextBoot(empty(database.serverDirectory ?? database.dataDirectory));
 
 const replicationPort = (database: Database): number => database.replicationPort ?? database.port;
 
@@ -144,7 +146,7 @@ async function restoreSnapshot(scene: Scene, database: Database): Promise<void> 
   await sleep(5000);
   await scene.cluster.sh(
     scene.active,
-    atNextBoot(`${emptyDisk(database)}; cp -a /older/. ${dataDirectory}; rm -r /older`),
+    atNextBoot(`${empty(dataDirectory)}; cp -a /older/. ${dataDirectory}; rm -r /older`),
   );
   await cutPower(scene);
 }
@@ -199,12 +201,10 @@ const fromRedundancy = (database: Database): readonly Omit<Kind, 'weight'>[] => 
     inject: fromTable('broken configuration on the target, then a move'),
   },
   {
-    name: 'standby with a new disk',
+    name: 'standby with an empty data directory',
     lostWritesMax: 0,
     startsMax: 0,
-    inject: onStandby((scene) =>
-      scene.cluster.sh(scene.active, atNextBoot(emptyDisk(database))).then(() => cutPower(scene)),
-    ),
+    inject: onStandby((scene) => scene.cluster.sh(scene.active, loseData(database)).then(() => cutPower(scene))),
   },
   {
     name: "snapshot of a standby's disk restored",

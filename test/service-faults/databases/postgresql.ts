@@ -55,6 +55,7 @@ export const postgresql: Database = {
   unit: 'postgresql@15-main',
   port: 5432,
   dataDirectory: '/var/lib/postgresql',
+  serverDirectory: '/var/lib/postgresql/15/main',
   hasStrictMode: true,
   needs: published.needs,
   mainProcess: published.mainProcess,

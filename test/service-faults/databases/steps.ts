@@ -76,13 +76,13 @@ export async function expectWrites(scene: Scene, situation: string): Promise<voi
   if (!(await worksWithin(scene))) scene.falseClaim(`no client can write ${situation}:\n${await status(scene)}`);
 }
 
-/** The status on the first node that responds. */
+/** The status on a node that has quorum. A node that counts as dead may be running without it. */
 export async function status({ cluster }: Scene): Promise<string> {
-  for (const node of cluster.nodes.filter((one) => cluster.lab.machine(one).isOn)) {
+  for (const node of cluster.nodes) {
     const { stdout } = await cluster.trySh(node, 'timeout 10 systole status');
-    if (cluster.nodes.some((one) => new RegExp(`${one} +online`, 'u').test(stdout))) return stdout;
+    if (stdout.includes('with quorum')) return stdout;
   }
-  return 'no node is online';
+  return 'no node has quorum';
 }
 
 /** Cuts the power of these nodes. They stay unreachable during `meanwhile`, even if fencing switches them on. */
