@@ -9,6 +9,7 @@ import { dirname, join } from 'node:path';
 import type { FileFacts } from '@systole/api';
 import { ignoreCodes } from '@systole/kernel';
 import { type AccountDatabase, localAccounts } from '@systole/linux/system/accounts';
+import { comparableContent } from './comparable-content.ts';
 import { isCertificate, isInEtc, isPerNode, referencesIn } from './file-references.ts';
 
 /** For each resource. Enough for a large configuration, and too few for data that was listed by mistake. */
@@ -131,7 +132,7 @@ export class FileScan {
     if (known?.stamp !== stamp) {
       const content = await readFile(path);
       // The path is part of the digest, so that equal files in different places cannot be recognized.
-      const data = Buffer.concat([Buffer.from(`${path}\0`), content]);
+      const data = Buffer.concat([Buffer.from(`${path}\0`), comparableContent(content)]);
       const digest = Buffer.from(await subtle.sign('HMAC', this.#options.key, data), 0, digestBytes).toString(
         'base64url',
       );
