@@ -79,6 +79,17 @@ function objectionToAbsence(election: Election): Objection | undefined {
     : { text: `waiting for ${missing}, which may have newer data`, awaits: 'data' };
 }
 
+/** Whether a standby that was in sync has answered with data of this term. It would be ahead of a primary whose disk was restored. */
+const isConfirmed = (election: Election): boolean =>
+  election.record.members.slice(1).some((node) => positionOf(election, node)?.term === election.record.term);
+
+/** An append-only file lacks at most its last second, which is within the guarantee. A snapshot may be much older. */
+function suffices(election: Election, own: Position): boolean {
+  const last = positionOf(election, election.record.members[0]);
+  const isRecent = last?.source === 'aof' && hasReachedFloor(election.record, last);
+  return isRecent && own.term === last.term && own.offset === last.offset && isConfirmed(election);
+}
+
 /**
  * A standby confirms a write before it syncs it, so after a restart only the last primary's disk is known to have everything. That disk
  * may have been restored or replaced, which one more member would show. `own` is the newest position.
@@ -93,8 +104,7 @@ function objectionWithoutSyncs(election: Election, own: Position): Objection | u
       text: `the last primary, ${primary}, has lost data, and a restarted standby may lack the last commits`,
       awaits: 'data',
     };
-  const isConfirmed = standbys.some((node) => positionOf(election, node)?.term === record.term);
-  return isConfirmed || standbys.length === 0 ? undefined : objectionToAbsence(election);
+  return standbys.length === 0 || isConfirmed(election) ? undefined : objectionToAbsence(election);
 }
 
 /** Any restarted server may have lost writes, so those that could have them must be compared. */
@@ -111,6 +121,7 @@ function objectionAfterRestart(election: Election, own: Position): Objection | u
     };
   if (election.guarantee === 'synchronous' && !election.isStrict && record.members.length > 0)
     return objectionWithoutSyncs(election, own);
+  if (election.guarantee === 'asynchronous' && suffices(election, own)) return undefined;
   const absence = objectionToAbsence(election);
   if (absence !== undefined || hasReachedFloor(record, own)) return absence;
   if (election.guarantee === 'synchronous') return { text: 'it has restarted with old data', awaits: 'data' };
