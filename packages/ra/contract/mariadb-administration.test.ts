@@ -171,6 +171,24 @@ describe('MariaDB servers', { ...skipIf(hasMariadb.unmet), timeout: 300_000 }, (
     expect(await servers.rows(b)).toBe(3);
   });
 
+  test('switch over after a restored dump has replaced the stored accounts', async () => {
+    const servers = await Servers.replicating([a, b]);
+    using admin = servers.client(a, 'admin');
+    await admin.query(`DELETE FROM mysql.global_priv WHERE user = 'systole_agent'`);
+    const isRestored = async (node: string) =>
+      (await servers.sql(node, `SELECT 1 FROM mysql.global_priv WHERE user = 'systole_agent'`)).length === 1;
+    await servers.monitorUntil(
+      [a, b],
+      'the account is stored again',
+      async () => (await isRestored(a)) && (await isRestored(b)),
+    );
+    await admin.query('FLUSH PRIVILEGES');
+    await admin.query(`INSERT INTO mysql.global_priv VALUES ('%', 'systole_replica_${a}', '{}')`);
+    await servers.must(a, 'demote');
+    await servers.must(b, 'promote');
+    await servers.untilInSync(b, a);
+  });
+
   test('stop copying a standby that a MEMORY table keeps breaking, until the table is converted', async () => {
     const servers = await Servers.replicating([a, b]);
     using app = servers.client(a);

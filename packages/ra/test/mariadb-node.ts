@@ -58,6 +58,7 @@ export class SimulatedMariadb {
   checks = 0;
   checkError: string | undefined;
   sqlError = 0;
+  filter = '';
   #keepsRelayLog = false;
   #queuedLock: PromiseWithResolvers<readonly Row[]> | undefined;
   #lastId = 100;
@@ -145,6 +146,7 @@ export class SimulatedMariadb {
     if (expression !== undefined) return [{ value: this.#value(expression) }];
     if (sql.includes('has_databases')) return [{ has_databases: 1 }];
     if (sql.includes('innodb_sys_tables')) return this.tables.map((name) => ({ name, space: 5 }));
+    if (sql.includes('user_privileges')) return [...this.accounts].map((user) => ({ grantee: `'${user}'@'%'` }));
     if (sql.includes('global_priv')) return [...this.accounts].map((user) => ({ user, host: '%' }));
     if (sql === 'SHOW BINARY LOGS') return [{ Log_name: 'bin.000001' }];
     if (sql.includes('Binlog_snapshot')) return [{ Value: 'bin.000001' }, { Value: 4 }];
@@ -177,6 +179,7 @@ export class SimulatedMariadb {
       Slave_IO_Running: running('IO'),
       Slave_SQL_Running: running('SQL'),
       Gtid_IO_Pos: `0-${lineage}-${this.received}`,
+      Replicate_Wild_Ignore_Table: this.filter,
       Last_IO_Errno: 0,
       Last_SQL_Errno: this.sqlError,
       Last_SQL_Error: `error ${this.sqlError} in shop.visits`,

@@ -254,3 +254,13 @@ test.for([
   await nodes.act('b', (member, observed, view) => tendStandby(member, { ...observed, backlogS }, view));
   expect([nodes.get('score@b'), nodes.get('replication-db@b')]).toEqual([score, report]);
 });
+
+test('a standby that has had a replication filter is not promoted, and needs a copy', async () => {
+  const nodes = await replicating('b');
+  nodes.server('b').filter = 'shop.%';
+  await nodes.act('b', ({ driver }) => driver.observe());
+  nodes.server('b').filter = '';
+  expect((await compare(nodes, 'b')).relation).toBe('diverged');
+  lose(nodes, 'a');
+  await expect(nodes.act('b', promote)).rejects.toThrow('cannot be promoted');
+});

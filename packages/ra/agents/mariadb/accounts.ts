@@ -41,6 +41,15 @@ const localAccount = (
   `GRANT ${grant} TO '${accounts[account]}'@'localhost'${option}`,
 ];
 
+export const toolAccountStatements = (secret: string): readonly string[] => [
+  ...localAccount(
+    'backup',
+    secret,
+    'RELOAD, PROCESS, LOCK TABLES, BINLOG MONITOR, SLAVE MONITOR, CONNECTION ADMIN ON *.*',
+  ),
+  ...localAccount('agent', secret, 'ALL ON *.*', ' WITH GRANT OPTION'),
+];
+
 /** Creates what the monitor needs to test a primary. */
 export const checkStatements = (secret: string): readonly string[] => [
   ...checkTable.statements,
@@ -60,16 +69,14 @@ export function remoteAccountStatements(account: 'monitor' | 'replica', secret: 
 
 /** The statements of `--init-file`, one on each line. `gtids` is the state of a copy that starts for the first time. */
 export function initStatements(secret: string, gtids: string | undefined): string {
-  const backup = 'RELOAD, PROCESS, LOCK TABLES, BINLOG MONITOR, SLAVE MONITOR, CONNECTION ADMIN';
   return [
     `SET SESSION sql_log_bin = 0, autocommit = 1, sql_mode = '', sql_safe_updates = 0, sql_big_selects = 1, enforce_storage_engine = NULL`,
     'SET SESSION TRANSACTION READ WRITE',
     ...(gtids === undefined ? [] : ['RESET MASTER', `SET GLOBAL gtid_binlog_state = '${gtids}'`]),
-    ...localAccount('backup', secret, `${backup} ON *.*`),
     ...remoteAccountStatements('monitor', secret).map((one) => one.replace('?@?', `'${accounts.monitor}'@'%'`)),
     ...checkStatements(secret),
     // Last, so that the agent's login proves that all statements have succeeded.
-    ...localAccount('agent', secret, 'ALL ON *.*', ' WITH GRANT OPTION'),
+    ...toolAccountStatements(secret),
   ]
     .map((statement) => `${statement};\n`)
     .join('');

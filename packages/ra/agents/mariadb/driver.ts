@@ -6,7 +6,7 @@ import { type Driver, type Member, type Server, wordsOf } from '../../src/replic
 import type { Replica } from '../../src/replication/standbys.ts';
 import { compare } from './comparison.ts';
 import { cancelCopy, readCopy, startCopy } from './copy.ts';
-import { keepOldData } from './files.ts';
+import { isUnverified, keepOldData } from './files.ts';
 import * as gtid from './gtid.ts';
 import { hasBacklog, isSpent, readLink, slaveStatus, startLink, stopLink } from './link.ts';
 import { lostFilesHeldBy } from './lost-files.ts';
@@ -69,7 +69,7 @@ async function observeStandby(server: MariadbServer, id: number, state: readonly
   if (!receives && !applies) return marks.has('replayed') ? own : { ...own, upstream: nobody };
   const hasOwnWrites = state.some(({ serverId }) => serverId === id);
   const upstream = upstreamNode(server.instance, status['Master_Host'] ?? nobody);
-  if (hasOwnWrites || isSpent(link) || (await lostFilesHeldBy(server)).has(upstream))
+  if (hasOwnWrites || isSpent(link) || (await isUnverified(server)) || (await lostFilesHeldBy(server)).has(upstream))
     return { ...own, upstream: nobody };
   return {
     ...own,

@@ -2,7 +2,7 @@
 import { now } from '../../drivers/replication/instance.ts';
 import { noteSchema, schemaStamp } from './durability.ts';
 import { checkFiles } from './lost-files.ts';
-import { repairRemoteLogins } from './remote-accounts.ts';
+import { repairLogins } from './remote-accounts.ts';
 import type { MariadbServer } from './server.ts';
 
 /** They run at this interval, and take at most a tenth of the time. */
@@ -53,7 +53,7 @@ export async function inspect(server: MariadbServer, isPrimary: boolean): Promis
   const began = now();
   if (began < Number(instance.marks.get('inspection-due') ?? 0)) return;
   await instance.attempt('check the files of the tables', checkFiles(server));
-  await instance.attempt('check the accounts', repairRemoteLogins(server));
+  await instance.attempt('check the accounts', repairLogins(server));
   await instance.attempt('check the tables', inspectSchema(server, isPrimary));
   instance.marks.set('inspection-due', String(now() + intervalMs + 9 * (now() - began)));
 }

@@ -8,11 +8,12 @@ import { wordsOf } from '../../src/replication/member.ts';
 import { accounts, passwordFor } from './accounts.ts';
 import { disconnectClients, waitsForStandbys } from './clients.ts';
 import { enforceStandbySettings } from './durability.ts';
-import { keptName } from './files.ts';
+import { isUnverified, keptName } from './files.ts';
 import { formatGtids, type Gtid, mergedState, offsetOf, parseGtids } from './gtid.ts';
 import { readRemainder, relayLogsOf, type Remainder } from './relay-log.ts';
 import type { MariadbServer } from './server.ts';
 import type { Row, Session } from './session.ts';
+import { unverified } from './settings.ts';
 
 export interface Link {
   readonly status: Row;
@@ -79,12 +80,26 @@ async function startApplying(server: MariadbServer, statement: string): Promise<
   while (await isUnnamed()) await server.instance.sleep(startPollMs);
 }
 
+const isFiltered = (status: Row): boolean =>
+  Object.entries(status).some(
+    ([name, value]) => /^Replicate_(?:Wild_)?(?:Do|Ignore|Rewrite)_/u.test(name) && Boolean(value),
+  );
+
+/** A filter that an operator has set drops transactions without a trace, so the log no longer describes the data. */
+async function distrustFiltered(server: MariadbServer): Promise<void> {
+  server.instance.marks.delete('synchronized');
+  if (await isUnverified(server)) return;
+  await server.script(`: >${unverified}; sync .`);
+  server.instance.call.log('a replication filter has been set, so this standby needs a new copy');
+}
+
 /** A server that may have discarded acknowledged writes must prove its position again, as after a restart. */
 export async function readLink(server: MariadbServer): Promise<Link | undefined> {
   const { marks } = server.instance;
   const status = await slaveStatus(server.local);
   const known = marks.get('threads');
   if (status === undefined && known === undefined) return undefined;
+  if (status !== undefined && isFiltered(status)) await distrustFiltered(server);
   const receives = status !== undefined && status['Slave_IO_Running'] !== 'No';
   const threads = await threadsOf(server);
   const isIntact = known === drained ? !receives : threads.some((id) => wordsOf(known).includes(id));

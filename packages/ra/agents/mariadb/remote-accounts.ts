@@ -2,27 +2,49 @@
  * The accounts with which other nodes log in. MariaDB prefers an anonymous account for a specific host to a named one for any host, so each
  * of these exists for the hosts of the anonymous accounts too.
  */
-import { accounts, remoteAccountStatements } from './accounts.ts';
-import { type MariadbServer, nodeOf } from './server.ts';
+import { wordsOf } from '../../src/replication/member.ts';
+import { accounts, remoteAccountStatements, toolAccountStatements } from './accounts.ts';
+import type { MariadbServer } from './server.ts';
 import type { Row } from './session.ts';
 
-/** Creates the account for each host for which `existing`, the server's accounts, lacks it. */
+/** Each has a `user` and a `host`. They differ from when a dump of `mysql` is restored until the privileges are flushed. */
+export interface Accounts {
+  readonly active: readonly Row[];
+  readonly stored: readonly Row[];
+}
+
+export async function readAccounts({ local }: MariadbServer): Promise<Accounts> {
+  const grantees = await local.query('SELECT DISTINCT grantee AS grantee FROM information_schema.user_privileges');
+  const active = grantees.map(({ grantee }) => {
+    const [, user = null, host = null] = /^'(.*)'@'(.*)'$/su.exec(grantee ?? '') ?? [];
+    return { user, host };
+  });
+  return { active, stored: await local.query('SELECT user AS user, host AS host FROM mysql.global_priv') };
+}
+
+/** Creates the account for each host for which it is not active. A stored row of that name would make `GRANT` fail. */
 export async function allowRemoteLogin(
   server: MariadbServer,
   account: 'monitor' | 'replica',
   name: string,
-  existing: readonly Row[],
+  { active }: Accounts,
 ): Promise<void> {
   const hostsOf = (user: string): ReadonlySet<string> =>
-    new Set(existing.flatMap((row) => (row['user'] === user ? (row['host'] ?? []) : [])));
+    new Set(active.flatMap((row) => (row['user'] === user ? (row['host'] ?? []) : [])));
   for (const host of new Set(['%']).union(hostsOf('')).difference(hostsOf(name)))
-    for (const statement of remoteAccountStatements(account, server.secret)) await server.change(statement, name, host);
+    for (const statement of ['DROP USER IF EXISTS ?@?', ...remoteAccountStatements(account, server.secret)])
+      await server.change(statement, name, host);
 }
 
-/** An anonymous account can appear at any time, for example with a restored dump. */
-export async function repairRemoteLogins(server: MariadbServer): Promise<void> {
-  const existing = await server.local.query('SELECT user AS user, host AS host FROM mysql.global_priv');
+/** Another server's dump brings its anonymous accounts, and lacks the agent's. The table is empty while a dump is being restored. */
+export async function repairLogins(server: MariadbServer): Promise<void> {
+  const existing = await readAccounts(server);
+  if (existing.stored.length === 0) return;
+  if (!existing.stored.some(({ user }) => user === accounts.agent))
+    for (const statement of toolAccountStatements(server.secret)) await server.change(statement);
   await allowRemoteLogin(server, 'monitor', accounts.monitor, existing);
-  for (const node of new Set(existing.flatMap((row) => nodeOf(row) ?? [])))
+  const { marks } = server.instance;
+  if (!marks.has('promoted') || marks.has('changing')) return;
+  for (const node of wordsOf(marks.get('admitted')))
     await allowRemoteLogin(server, 'replica', accounts.replica + node, existing);
 }

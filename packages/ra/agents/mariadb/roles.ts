@@ -7,7 +7,7 @@ import { syncEverything } from './durability.ts';
 import { isUnverified } from './files.ts';
 import { isPrimaryId, primaryIds, standbyDomain, standbyIds } from './gtid.ts';
 import { abandonRelayLog } from './link.ts';
-import { allowRemoteLogin } from './remote-accounts.ts';
+import { allowRemoteLogin, readAccounts } from './remote-accounts.ts';
 import { keepRewoundLogs } from './rewind.ts';
 import { type MariadbServer, nodeOf } from './server.ts';
 import type { Row } from './session.ts';
@@ -94,12 +94,12 @@ export async function takeOver(server: MariadbServer): Promise<void> {
 
 /** A waiting `CREATE USER` locks the accounts, so commits are released before those change. */
 export async function setGate(server: MariadbServer, { admitted, required }: Gate): Promise<void> {
-  const { local, instance } = server;
+  const { instance } = server;
   await server.change(required > 0 ? waitForStandbys : 'SET GLOBAL rpl_semi_sync_master_enabled = OFF');
   const isExcluded = (row: Row): boolean => nodeOf(row) !== undefined && !admitted.includes(nodeOf(row) ?? '');
-  const existing = await local.query('SELECT user AS user, host AS host FROM mysql.global_priv');
-  for (const { user, host } of existing.filter(isExcluded))
-    await server.change('DROP USER ?@?', user ?? '', host ?? '');
+  const existing = await readAccounts(server);
+  for (const { user, host } of [...existing.active, ...existing.stored].filter(isExcluded))
+    await server.change('DROP USER IF EXISTS ?@?', user ?? '', host ?? '');
   for (const node of admitted) await allowRemoteLogin(server, 'replica', accounts.replica + node, existing);
   while ((await disconnectReplicas(server, isExcluded)) > 0) await instance.sleep(killPollMs);
 }
