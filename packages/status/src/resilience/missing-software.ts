@@ -8,8 +8,11 @@ import {
   configuredNames,
   databaseAgents,
   describeUnreachable,
+  nodeFacts,
   reachabilityIn,
+  readFacts,
   resourceIdOf,
+  transientAttributes,
 } from '@systole/cib';
 import { standbysWithoutLibraries } from '@systole/diagnostics/findings/postgresql';
 import { unreachableFix } from '@systole/diagnostics/findings/unreachable-services';
@@ -91,6 +94,7 @@ export function missingSoftware({ cib, report, readiness }: LossFacts): readonly
     ...reported,
     ...occupied,
     ...failed,
+    ...lostFiles(cib),
     ...containers,
     ...unreachableStandbys(cib, report),
     ...standbysWithoutLibraries(cib),
@@ -125,6 +129,21 @@ const unreachableStandbys = (cib: Cib, { resources }: LossFacts['report']): read
       serviceDefinitions(cib.configuration).find(({ name }) => name === service) ?? {};
     return addresses.map(({ id }) => ({ resource: id, node, failedCheck, ...(isCloned && { clone: service }) }));
   });
+
+/** As a last resort, the service would start on such a node, but without its files. */
+const lostFiles = ({ configuration, status }: Cib): readonly Missing[] =>
+  status.nodes.flatMap((state) =>
+    readFacts(transientAttributes(state), nodeFacts.versions).flatMap(([service, { files }]) => {
+      if (files?.loss === undefined) return [];
+      const node = state.name ?? state.id;
+      const failedCheck = {
+        text: `${node} has lost the files of ${service}`,
+        fix: `mount their disk on ${node}, or run on another node: ${sh`systole --force service publish ${service}`}`,
+      };
+      const { servers = [] } = serviceDefinitions(configuration).find(({ name }) => name === service) ?? {};
+      return servers.map((resource) => ({ resource, node, failedCheck }));
+    }),
+  );
 
 /** A start can wait for its health check until it times out. After a failure, a clone's other instances cannot rely on it. */
 const repeatedStarts = ({ resources, failures }: LossFacts['report']): readonly Missing[] =>
