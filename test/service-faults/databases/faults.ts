@@ -41,12 +41,15 @@ async function isolatePrimary(scene: Scene): Promise<void> {
   const peers = `{ ${standbysOf(scene)
     .map((node) => lab.address(node))
     .join()} }`;
+  const endRush = await scene.impose(['client'], { begin: 'touch /run/rush', end: 'rm /run/rush' });
+  await sleep(1500);
   const [server] = observer.processes(active, setup.mainProcess);
   await cluster.sh(
     active,
     `nft 'add table ip fault; add chain ip fault out { type filter hook output priority 0; }; add rule ip fault out ip daddr ${peers} drop
 add chain ip fault in { type filter hook input priority 0; }; add rule ip fault in ip saddr ${peers} drop'`,
   );
+  await endRush();
   const hasStopped = (): boolean => observer.processes(active, setup.mainProcess)[0] !== server;
   if (await holdsWithin(cluster.nodes.length > 2 ? demotionMs : slowFencingMs, hasStopped))
     scene.note('it was demoted');
