@@ -189,6 +189,31 @@ describe('MariaDB servers', { ...skipIf(hasMariadb.unmet), timeout: 300_000 }, (
     await servers.untilInSync(b, a);
   });
 
+  test.for([
+    ["XA START 'x'; INSERT INTO orders VALUES (); XA END 'x'; XA PREPARE 'x'", "XA COMMIT 'x'", 'XA RECOVER'],
+    ['CREATE USER gone', 'DROP USER gone', "SELECT user FROM mysql.global_priv WHERE user = 'gone'"],
+  ] as const)('agree after %s, if the primary crashes during %s', async ([before, last, leftovers]) => {
+    const servers = await Servers.replicating([a, b]);
+    const signal = (node: string, name: NodeJS.Signals) =>
+      servers.withServer(node, ({ instance }) => Promise.resolve(instance.signal(name)));
+    using admin = servers.client(a, 'admin');
+    for (const statement of before.split('; ')) await admin.query(statement);
+    await signal(b, 'SIGSTOP');
+    const outcome = admin.query(last).catch(String);
+    const isWaiting = async () =>
+      (await servers.sql(a, 'SHOW PROCESSLIST')).some((row) => /semi-sync ACK/u.test(row['State'] ?? ''));
+    await servers.monitorUntil([], 'it waits', isWaiting);
+    await signal(a, 'SIGSTOP');
+    await signal(b, 'SIGCONT');
+    await servers.monitorUntil([], 'the standby has it', async () => (await servers.sql(b, leftovers)).length === 0);
+    await servers.crash(a);
+    await outcome;
+    await servers.must(b, 'promote');
+    await servers.must(a, 'start');
+    await servers.untilInSync(b, a);
+    expect([await servers.rows(a), await servers.sql(a, leftovers)]).toEqual([await servers.rows(b), []]);
+  });
+
   test('stop copying a standby that a MEMORY table keeps breaking, until the table is converted', async () => {
     const servers = await Servers.replicating([a, b]);
     using app = servers.client(a);

@@ -59,6 +59,8 @@ export class SimulatedMariadb {
   checkError: string | undefined;
   sqlError = 0;
   filter = '';
+  /** The names of its prepared XA transactions. */
+  prepared: readonly string[] = [];
   #keepsRelayLog = false;
   #queuedLock: PromiseWithResolvers<readonly Row[]> | undefined;
   #lastId = 100;
@@ -146,6 +148,7 @@ export class SimulatedMariadb {
     if (expression !== undefined) return [{ value: this.#value(expression) }];
     if (sql.includes('has_databases')) return [{ has_databases: 1 }];
     if (sql.includes('innodb_sys_tables')) return this.tables.map((name) => ({ name, space: 5 }));
+    if (sql.startsWith('XA RECOVER')) return this.prepared.map((data) => ({ data }));
     if (sql.includes('user_privileges')) return [...this.accounts].map((user) => ({ grantee: `'${user}'@'%'` }));
     if (sql.includes('global_priv')) return [...this.accounts].map((user) => ({ user, host: '%' }));
     if (sql === 'SHOW BINARY LOGS') return [{ Log_name: 'bin.000001' }];

@@ -4,9 +4,11 @@ import { expect, test } from 'vitest';
 import { blockCommits, disconnectClients } from '../agents/mariadb/clients.ts';
 import { checkCommit } from '../agents/mariadb/commit-check.ts';
 import { countAttempt } from '../agents/mariadb/copy-limit.ts';
+import { endsInDoubt } from '../agents/mariadb/crash.ts';
 import { enforcePrimarySettings, noteSchema, recoverFromPowerCut, schemaStamp } from '../agents/mariadb/durability.ts';
 import { keepOldData, prepareData } from '../agents/mariadb/files.ts';
 import { changesNoData } from '../agents/mariadb/own-writes.ts';
+import { comparePrepared } from '../agents/mariadb/prepared-xa.ts';
 import { hasLostLog, notify, promote, renewLineage } from '../src/replication/actions.ts';
 import type { Member, Steps } from '../src/replication/member.ts';
 import { tendPrimary } from '../src/replication/primary.ts';
@@ -263,4 +265,60 @@ test('a standby that has had a replication filter is not promoted, and needs a c
   expect((await compare(nodes, 'b')).relation).toBe('diverged');
   lose(nodes, 'a');
   await expect(nodes.act('b', promote)).rejects.toThrow('cannot be promoted');
+});
+
+test.for([
+  ['crashed', [], 'expired'],
+  ['crashed', ['x'], 'contained'],
+  ['stopped', [], 'contained'],
+  ['unfinished', ['x'], 'expired'],
+] as const)(
+  'a %s server with a prepared transaction, under a primary with %j, is %s',
+  async ([mark, prepared, relation]) => {
+    const nodes = await replicating('b');
+    nodes.set(`run-b/mariadb-db/${mark}`, '');
+    nodes.server('b').prepared = ['x'];
+    nodes.server('a').prepared = prepared;
+    expect((await compare(nodes, 'b')).relation).toBe(relation);
+  },
+);
+
+test.for([
+  [['check', 'DROP USER app'], true],
+  [['use `shop`; GRANT ALL ON *.* TO app', 'check'], true],
+  [["XA COMMIT X'78',X'',1"], true],
+  [['DROP USER app', 'check', 'check'], false],
+  [['use `shop`; ALTER TABLE orders ADD note TEXT', 'DROP TABLE IF EXISTS `mysql`.`systole_promotion`'], false],
+] as const)('a crash after %j leaves the data in doubt: %s', ([statements, expected]) => {
+  const events = statements.map((Info) =>
+    Info === 'check'
+      ? { Event_type: 'Table_map', Info: 'table_id: 1 (mysql.systole_check)' }
+      : { Event_type: 'Query', Info },
+  );
+  expect(endsInDoubt(events)).toBe(expected);
+});
+
+test('a standby whose transaction stays prepared after the primary has ended it needs a copy', async () => {
+  const nodes = await replicating('b');
+  const upstreamAfter = async (...prepared: readonly string[]) => {
+    nodes.server('b').prepared = prepared;
+    await nodes.use('b', (server) => comparePrepared(server, 'a'));
+    return (await nodes.act('b', ({ driver }) => driver.observe())).upstream;
+  };
+  nodes.server('a').prepared = ['open'];
+  expect([await upstreamAfter('open', 'x'), await upstreamAfter('open', 'y'), await upstreamAfter('y')]).toEqual([
+    'a',
+    'a',
+    '',
+  ]);
+  expect((await compare(nodes, 'b')).relation).toBe('expired');
+});
+
+test.for([
+  [1397, 'diverged'],
+  [1205, 'contained'],
+] as const)('a standby that has stopped with the error %i is %s', async ([sqlError, relation]) => {
+  const nodes = await replicating('b');
+  nodes.server('b').sqlError = sqlError;
+  expect((await compare(nodes, 'b')).relation).toBe(relation);
 });

@@ -9,8 +9,10 @@ import { errorOf, hasOtherData, lacksLog, type Link, readLink, stopApplying, sto
 import { hasFilesLostBy, lostFilesHeldBy } from './lost-files.ts';
 import { forgetHarmlessWrites } from './own-writes.ts';
 import { contentsOf, provenState, readState, type State } from './position.ts';
+import { hasStrayTransaction } from './prepared-xa.ts';
 import { keepRewoundLogs } from './rewind.ts';
 import type { MariadbServer } from './server.ts';
+import type { Session } from './session.ts';
 
 /** The status shows only the start of a longer cause, and the operator needs the rest. */
 const errorLengthMax = 150;
@@ -23,7 +25,13 @@ interface Finding {
   readonly isMismatch?: boolean;
 }
 
-async function examine(server: MariadbServer, primary: string, link: Link | undefined, log: State): Promise<Finding> {
+async function examine(
+  server: MariadbServer,
+  primary: string,
+  link: Link | undefined,
+  log: State,
+  peer: Session,
+): Promise<Finding> {
   const { instance } = server;
   const received = await provenState(server);
   if (!gtid.hasLineage(received))
@@ -39,7 +47,16 @@ async function examine(server: MariadbServer, primary: string, link: Link | unde
     instance.call.log(`this server has lost the file ${lost}, so it needs a new copy`);
     return { relation: 'diverged', cause: { key: `lost ${lost}`, text: `the file ${lost} keeps disappearing` } };
   }
-  if (instance.marks.has('inconsistent')) return { relation: 'expired' };
+  if (await hasStrayTransaction(server, peer)) {
+    instance.call.log(
+      'an XA transaction is still prepared here, but has ended on the primary, so this server needs a new copy',
+    );
+    const cause = { key: 'xa', text: 'an XA transaction stays prepared on this standby' };
+    return { relation: 'expired', ...(instance.marks.has('stray-xa') && { cause }) };
+  }
+  if (instance.marks.has('unfinished'))
+    instance.call.log('this server crashed during a statement that recovery cannot complete, so it needs a new copy');
+  if (instance.marks.has('unfinished') || instance.marks.has('inconsistent')) return { relation: 'expired' };
   // Only an attempt shows whether the primary still has the log. It cannot list its logs while commits wait.
   const isRefused = link !== undefined && lacksLog(link) && Number(link.status['Master_Server_Id']) === log.id;
   if (!isRefused) return { relation: 'contained' };
@@ -82,7 +99,7 @@ export async function compare(server: MariadbServer, primary: string): Promise<C
   const own = await readState(server.local);
   await forgetHarmlessWrites(server, own.id, own.state);
   const log = await readState(peer);
-  const verdict = await withinLimit(server, primary, log, await examine(server, primary, link, log));
+  const verdict = await withinLimit(server, primary, log, await examine(server, primary, link, log, peer));
   const mayBeSoleCopy = verdict.relation !== 'contained' && (await hasFilesLostBy(server, primary));
   const relation = mayBeSoleCopy && verdict.relation === 'expired' ? 'diverged' : verdict.relation;
   await keepRewoundLogs(server, relation === 'diverged' ? [] : gtid.forkOf(await provenState(server), log.state));

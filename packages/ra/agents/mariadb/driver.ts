@@ -69,7 +69,13 @@ async function observeStandby(server: MariadbServer, id: number, state: readonly
   if (!receives && !applies) return marks.has('replayed') ? own : { ...own, upstream: nobody };
   const hasOwnWrites = state.some(({ serverId }) => serverId === id);
   const upstream = upstreamNode(server.instance, status['Master_Host'] ?? nobody);
-  if (hasOwnWrites || isSpent(link) || (await isUnverified(server)) || (await lostFilesHeldBy(server)).has(upstream))
+  if (
+    hasOwnWrites ||
+    marks.has('stray-xa') ||
+    isSpent(link) ||
+    (await isUnverified(server)) ||
+    (await lostFilesHeldBy(server)).has(upstream)
+  )
     return { ...own, upstream: nobody };
   return {
     ...own,
@@ -130,7 +136,6 @@ const done = <Result>(result: Result) => awaiting(Promise.resolve(result));
 
 const driverOf = (server: MariadbServer): Driver => ({
   guarantee: 'synchronous',
-  managesGate: true,
   observe: () => awaiting(observe(server)),
   position: (provenance) => awaiting(position(server, provenance)),
   // The binary log is the position.

@@ -6,16 +6,14 @@
  * log is corrected from that. This does not hold for a change of the schema, after which the standby needs a new copy.
  */
 import { hash } from 'node:crypto';
-import { constants, open, readdir, stat } from 'node:fs/promises';
+import { access, constants, open, readdir, stat } from 'node:fs/promises';
 import { byCodeUnit, ignoreCodes } from '@systole/kernel';
-import { messageOf, now, readOwnedFile } from '../../drivers/replication/instance.ts';
+import { messageOf, readOwnedFile } from '../../drivers/replication/instance.ts';
 import { formatGtids, parseGtids, standbyDomain, stateAt } from './gtid.ts';
 import type { MariadbServer } from './server.ts';
 import { relayLog, unsynced } from './settings.ts';
 
 const syncIntervalMs = 1000;
-/** The relay log is no longer synced if no monitor has asked for that within this time. */
-const syncingMs = 60_000;
 
 const synced = { sync_binlog: '1', sync_relay_log: '1', innodb_flush_log_at_trx_commit: '1' };
 const relaxed = { sync_binlog: '0', sync_relay_log: '0', innodb_flush_log_at_trx_commit: '2' };
@@ -73,8 +71,8 @@ export async function enforcePrimarySettings(server: MariadbServer): Promise<voi
   if (changed.length > 0) server.instance.call.log(`restored ${changed.join(', ')}, on which replication depends`);
 }
 
-/** By relay log index: until when it is synced, and the last failure. */
-const syncers = new Map<string, { until: number; failure?: string }>();
+/** By the server's process ID: the last failure of its sync, if any. */
+const syncers = new Map<number, string | undefined>();
 
 async function syncNewestLog(directory: string): Promise<void> {
   const name = (await readOwnedFile(`${directory}/${relayLog}.index`))?.trim().split('/').at(-1);
@@ -84,19 +82,20 @@ async function syncNewestLog(directory: string): Promise<void> {
   await file?.datasync();
 }
 
-/** MariaDB can sync the relay log only after a number of events, so the resident process does that between the monitors. */
-function keepSyncing({ instance, layout: { directory } }: MariadbServer): void {
-  const known = syncers.get(directory);
-  if (known?.failure !== undefined) instance.call.log(`cannot sync the relay log: ${known.failure}`);
-  syncers.set(directory, { until: now() + syncingMs });
+/** MariaDB can sync the relay log only after a number of events, so the resident process does that while the server is a standby. */
+function keepSyncing({ instance: { pid, call }, layout: { directory, work } }: MariadbServer): void {
+  if (pid === undefined) return;
+  if (syncers.get(pid) !== undefined) call.log(`cannot sync the relay log: ${syncers.get(pid)}`);
   const sync = async (): Promise<void> => {
     const [result] = await Promise.allSettled([syncNewestLog(directory)]);
-    const state = syncers.get(directory);
-    if (state !== undefined && result.status === 'rejected') state.failure = messageOf(result.reason);
-    if (now() < (state?.until ?? 0)) setTimeout(() => void sync(), syncIntervalMs).unref();
-    else syncers.delete(directory);
+    syncers.set(pid, result.status === 'rejected' ? messageOf(result.reason) : undefined);
+    const checks = await Promise.allSettled([access(`/proc/${pid}`), access(`${work}/${unsynced}`)]);
+    if (checks.every(({ status }) => status === 'fulfilled')) setTimeout(() => void sync(), syncIntervalMs).unref();
+    else syncers.delete(pid);
   };
-  if (known === undefined) void sync();
+  if (syncers.has(pid)) return;
+  syncers.set(pid, undefined);
+  void sync();
 }
 
 /** Requires a standby whose replication position has been set. The first call must precede the start of its threads. */

@@ -28,9 +28,12 @@ const startPollMs = 5;
 /** The value of the mark `threads` once everything has been applied. */
 const drained = 'drained';
 
-/** The errors of a transaction that does not fit the data: a missing or duplicate row, table, database, column or account, and so on. */
-const mismatches = new Set([
-  145, 1007, 1008, 1032, 1049, 1050, 1051, 1054, 1060, 1061, 1062, 1091, 1146, 1194, 1396, 1451, 1452, 1677, 1950,
+/**
+ * The errors that say nothing about the data: none, a full or failed disk, a lack of memory, a lock, a killed thread, and a failure of the
+ * relay log or of another thread. Any other is a transaction that does not fit.
+ */
+const temporary = new Set([
+  0, 3, 1021, 1026, 1030, 1037, 1038, 1041, 1053, 1114, 1180, 1205, 1206, 1213, 1317, 1593, 1594, 1595, 1927, 1964,
 ]);
 const damagedRelayLog = 1594;
 const unreadableBinaryLog = 1236;
@@ -41,7 +44,7 @@ export const slaveStatus = async (session: Session): Promise<Row | undefined> =>
 
 export const errorOf = ({ status }: Link, thread: 'IO' | 'SQL'): number => Number(status[`Last_${thread}_Errno`]);
 
-export const hasOtherData = (link: Link): boolean => mismatches.has(errorOf(link, 'SQL'));
+export const hasOtherData = (link: Link): boolean => !temporary.has(errorOf(link, 'SQL'));
 export const lacksLog = (link: Link): boolean => errorOf(link, 'IO') === unreadableBinaryLog;
 
 /** Whether the link must be set up again. Starting a thread fixes only a temporary error. */
@@ -231,6 +234,7 @@ export async function startLink(server: MariadbServer, primary: string): Promise
   if (await waitsForStandbys(server)) await disconnectClients(server);
   await server.change('RESET SLAVE ALL');
   await forgetLink(server);
+  instance.marks.delete('crashed');
   await server.change('SET GLOBAL TRANSACTION READ WRITE');
   await server.change(
     'SET GLOBAL rpl_semi_sync_master_enabled = OFF, GLOBAL rpl_semi_sync_slave_enabled = ON, GLOBAL gtid_slave_pos = @@gtid_binlog_pos',

@@ -19,6 +19,7 @@ import { accept, discarded, keptName, reportKept } from './files.ts';
 import { inspect } from './inspection.ts';
 import { retryLink, slaveStatus } from './link.ts';
 import { lostFilesHeldBy } from './lost-files.ts';
+import { comparePrepared } from './prepared-xa.ts';
 import { acceptWrites, holdWrites, releaseWrites } from './roles.ts';
 import { isClient, type MariadbServer, nodeOf } from './server.ts';
 import { NoResponse } from './session.ts';
@@ -181,7 +182,7 @@ async function monitorStandby(server: MariadbServer, observed: Server): Promise<
     const host = (await slaveStatus(server.local))?.['Master_Host'];
     if (host !== (await instance.cluster.addressOf(tended.upstream))) instance.marks.delete('following');
     else if (tended.link === 'down') await retryLink(server);
-    else await copyEventStatus(server, tended.upstream);
+    else for (const check of [comparePrepared, copyEventStatus]) await check(server, tended.upstream);
   };
   await instance.attempt('maintain the standby', maintain());
   return ok;

@@ -47,6 +47,7 @@ export async function position(server: MariadbServer, provenance: Provenance): P
     term: 0,
     offset: gtid.unrecordedOffset(state, await contentsOf(server)),
   };
-  const isInDoubt = marks.has('inconsistent') || (!marks.has('draining') && (await hasBacklog(server)));
+  const isInDoubt =
+    marks.has('inconsistent') || marks.has('stray-xa') || (!marks.has('draining') && (await hasBacklog(server)));
   return { ...place, source: isInDoubt ? 'aof' : provenance.isSynchronized ? 'memory' : 'snapshot' };
 }

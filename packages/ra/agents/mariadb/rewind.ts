@@ -6,11 +6,10 @@ import { keptName, namesIn } from './files.ts';
 import { formatGtids, type Gtid } from './gtid.ts';
 import type { MariadbServer } from './server.ts';
 
-/** Byte 21 of a binary log has the flag that it is in use. Commits that were in progress are in the last two logs. */
+/** Commits that were in progress are in the last two logs. */
 const saveScript = `
 [ ! -e rewound ] && [ -s "../$1.index" ] || exit 0
 logs=$(tail -n 2 "../$1.index" | sed 's|.*/|../|')
-[ $(($(od -An -tu1 -j21 -N1 "$(echo "$logs" | tail -n 1)") % 2)) = 1 ] || exit 0
 rm -rf rewound.new; mkdir rewound.new
 cp $logs rewound.new || { rm -r rewound.new; exit 1; }
 sync rewound.new/* rewound.new; mv rewound.new rewound; sync .
@@ -25,7 +24,7 @@ if [ "$(grep -c '^#.*[[:space:]]GTID [0-9]' rewound.sql)" -gt "$(grep -c '^### U
 fi
 rm -rf rewound rewound.sql`;
 
-/** Returns whether the server has crashed, and its logs have been saved. */
+/** Requires a server that has crashed. Returns whether its logs have been saved. */
 export async function saveLogs(server: MariadbServer): Promise<boolean> {
   const saving = server.script(saveScript, server.layout.binaryLog);
   return (await server.instance.attempt('save the binary logs', saving))?.trim() === 'saved';

@@ -81,6 +81,7 @@ export async function takeOver(server: MariadbServer): Promise<void> {
   await keepRewoundLogs(server);
   await abandonRelayLog(server);
   await syncEverything(server);
+  for (const name of ['crashed', 'unfinished', 'stray-xa']) server.instance.marks.delete(name);
   if (await isUnverified(server)) await server.script(`rm ${unverified}; sync .`);
   await server.change(
     'SET GLOBAL rpl_semi_sync_master_enabled = OFF, SESSION server_id = ?, SESSION gtid_domain_id = 0',

@@ -12,6 +12,7 @@ import { tendStandby } from '../../src/replication/standby.ts';
 import type { AgentAnswer } from '../../src/resident.ts';
 import { clientOptions, initStatements } from './accounts.ts';
 import { sendScript, startSender } from './copy.ts';
+import { crashedLog, examineCrash } from './crash.ts';
 import { memberOf, observe } from './driver.ts';
 import { hasUnsyncedWrites, recoverFromPowerCut } from './durability.ts';
 import { prepareData } from './files.ts';
@@ -108,8 +109,13 @@ export async function launch(server: MariadbServer): Promise<View> {
   for (const directory of new Set([layout.socket, options.get('pid-file') ?? '/'].map((path) => dirname(path))))
     if (runtimeDirectory.test(directory) && !existsSync(directory))
       await instance.run(['install', '-d', '-o', settings.user, directory]);
+  const crashed = await crashedLog(server);
+  if (crashed !== undefined) instance.marks.set('crashed', crashed);
   const rewinds =
-    otherPrimary(instance, view) !== undefined && !(await hasUnsyncedWrites(server)) && (await saveLogs(server));
+    crashed !== undefined &&
+    otherPrimary(instance, view) !== undefined &&
+    !(await hasUnsyncedWrites(server)) &&
+    (await saveLogs(server));
   if (rewinds) instance.marks.set('rewinding', '');
   const own = [`--server-id=${newStandbyId()}`, `--init-rpl-role=${rewinds ? 'SLAVE' : 'MASTER'}`];
   const argv = ['mariadbd', ...serverArguments(settings, options), ...own];
@@ -141,6 +147,7 @@ export async function advanceStart(server: MariadbServer): Promise<void> {
     return;
   }
   if (existsSync(`${layout.work}/gtids`)) await server.script('rm gtids; sync .');
+  await examineCrash(server);
   await recoverFromPowerCut(server);
   await upgradeTables(server, version.value);
   await inspect(server, false);

@@ -25,7 +25,6 @@ function driverOf(server: RedisServer): Driver {
 
   return {
     guarantee: 'asynchronous',
-    managesGate: true,
     *observe() {
       const result = yield* awaiting(server.readPromptly());
       if (isInfo(result)) return result;

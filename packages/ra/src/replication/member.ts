@@ -51,8 +51,6 @@ export interface Provenance {
 /** One database's mechanics. A server always starts read-only and detached. A method throws if the server fails to obey. */
 export interface Driver {
   readonly guarantee: Guarantee;
-  /** False if the operator has configured the gate. */
-  readonly managesGate: boolean;
   /** The other methods refer to the latest observation. */
   observe(): Steps<Server>;
   position(provenance: Provenance): Steps<Position>;

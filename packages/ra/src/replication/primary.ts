@@ -37,7 +37,6 @@ function gateOf(member: Member): Gate {
 /** Returns false if the server refuses the gate. */
 export function* applyGate(member: Member, gate: Gate, awaited: readonly string[]): Steps<boolean> {
   const { driver, marks } = member;
-  if (!driver.managesGate) return true;
   const before = gateOf(member);
   if (gate.required !== before.required || gate.admitted.join() !== before.admitted.join()) {
     marks.delete('barrier');

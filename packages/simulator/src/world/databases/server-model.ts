@@ -140,7 +140,6 @@ export const commonDriver = (
   server: ModelServer,
   host: ModelHost,
 ): Omit<Driver, 'guarantee' | 'position' | 'checkpoint' | 'promote' | 'setGate' | 'compare' | 'follow'> => ({
-  managesGate: true,
   *observe() {
     const { isPrimary, upstream, isLinked, lineage, offset, replicas } = yield* reach(server, host, false);
     return {
