@@ -25,6 +25,8 @@ const standby = (report: string, score: string | null = '100'): Attributes => ({
 const verdict = { state: 'unreachable', reason: 'no-answer', cause: 'timed out', isAvoided: true, callId: 1000 };
 const ready = standby('in-sync');
 const blocked = { ...ready, [`${nodeFacts.reachability.name}db`]: JSON.stringify(verdict) };
+const pause = { state: 'unverified', reason: 'paused', callId: 1000 };
+const paused = { ...ready, [`${nodeFacts.reachability.name}db`]: JSON.stringify(pause) };
 const waiting = standby('in-sync: a failover would wait for n3', '-INFINITY');
 const behind = standby('catching-up lag=30s: applying its backlog [code=intact]', '-INFINITY');
 const replaying = standby('catching-up lag=4096B: WAL replay is more than 15 s behind');
@@ -105,6 +107,23 @@ test('an unreachable standby is promoted only if there is no other, or an operat
   expect(primaryOf(edited(cib, ['configure location move db role=Promoted inf: n2']))).toBe('n2');
   expect((await resilienceOf(cib)).state).toBe('resilient');
   expect(assumptionOf(statusOf(cib))?.fix).toBe('check the firewall on n2');
+});
+
+test.for(['mariadb', 'redis', 'pgsql'])(
+  'standbys of %s do not count while their failed probes are paused, but one is still promoted',
+  async (agent) => {
+    const cib = database(paused, paused, agent);
+    for (const report of await reportsOn(cib)) expect(report).toContain('its latest client probe failed');
+    expect((await resilienceOf(cib)).state).toBe('degraded');
+    expect(primaryOf(cib)).toBe('n1');
+    expect(primaryOf(without('n1', cib))).toBe('n2');
+  },
+);
+
+test('a standby whose failed probes are paused ranks between a reachable one and an unreachable one', () => {
+  expect(primaryOf(without('n1', database(paused, ready)))).toBe('n3');
+  expect(primaryOf(without('n1', database(blocked, paused)))).toBe('n3');
+  expect(primaryOf(without('n1', database(paused, broken)))).toBe('n2');
 });
 
 test('an asynchronous standby is a target for a switchover, but not for a failover', async () => {

@@ -84,12 +84,16 @@ export type InstanceReachability = ReachabilityVerdict & { readonly service: str
 export const isPendingVerdict = (verdict: Reachability | undefined): boolean =>
   verdict?.state === 'unverified' && (verdict.reason === 'pending' || verdict.reason === 'paused');
 
+/** No probe succeeds, but a rate limit has not been ruled out yet. */
+export const isPausedVerdict = (verdict: Reachability | undefined): boolean =>
+  verdict?.state === 'unverified' && verdict.reason === 'paused';
+
 /** Longer than a node takes to decide, if the probes have failed and then pause to rule out a rate limit. */
 export const verdictWaitMaxMs = 120_000;
 
 /** How long a pending verdict is awaited. The shorter time is enough even for an instance that opens no socket. */
 export const verdictWaitMs = (verdict: Reachability | undefined): number =>
-  verdict?.state === 'unverified' && verdict.reason === 'paused' ? verdictWaitMaxMs : 45_000;
+  isPausedVerdict(verdict) ? verdictWaitMaxMs : 45_000;
 
 /** Whether the instance would serve no client, or fewer than another one. Losing only a secondary port to a firewall does not count. */
 export const failsClients = (verdict: Reachability | undefined): verdict is Unreachable =>

@@ -2,6 +2,7 @@
 import {
   addScores,
   INFINITY,
+  isPausedVerdict,
   parseReplication,
   type Replication,
   replicationAttribute,
@@ -112,11 +113,14 @@ function unreachableRanking(
   scored: readonly ScoredCandidate[],
 ): (one: ScoredCandidate) => boolean {
   const standbys = scored.filter((one) => !isIncumbent(one) && one.fitness >= 0);
-  const avoided = standbys.filter(({ node, fitness }) => {
+  // A confirmed failure is worse than one that may still turn out to be a rate limit.
+  const severityOf = ({ node, fitness }: ScoredCandidate): number => {
     const verdict = verdictOn(clone, node);
-    return fitness < INFINITY && verdict !== undefined && verdict.state !== 'reachable' && verdict.isAvoided === true;
-  });
-  return (one) => avoided.length < standbys.length && avoided.includes(one);
+    if (fitness >= INFINITY || verdict === undefined || verdict.state === 'reachable') return 0;
+    return verdict.isAvoided === true ? 2 : Number(isPausedVerdict(verdict));
+  };
+  const least = Math.min(...standbys.map(severityOf));
+  return (one) => standbys.includes(one) && severityOf(one) > least;
 }
 
 /** An instance that self-healing has brought back is promoted only if no other can be. */

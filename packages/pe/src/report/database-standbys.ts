@@ -2,7 +2,14 @@
  * Decides whether a database's standby could take over if the primary were lost now. The status, the resilience analysis and the
  * commands all read this verdict, and have no rule of their own.
  */
-import { isStale, parseScore, type ReachabilityVerdict, type Replication, unconditionalValues } from '@systole/cib';
+import {
+  isPausedVerdict,
+  isStale,
+  parseScore,
+  type ReachabilityVerdict,
+  type Replication,
+  unconditionalValues,
+} from '@systole/cib';
 import { defined } from '@systole/kernel';
 import { cloneOf, type ClusterState } from '../observe/cluster-state.ts';
 import { verdictOn } from '../observe/verdicts.ts';
@@ -24,6 +31,8 @@ export interface StandbyFacts {
 }
 
 function clientProblem(verdict: ReachabilityVerdict | undefined): string | undefined {
+  // The pause lasts over a minute, which is too long to promise a failover on the basis of an earlier success.
+  if (isPausedVerdict(verdict)) return 'its latest client probe failed, and is repeated after a pause';
   if (verdict === undefined || verdict.state === 'reachable' || verdict.isAvoided !== true) return undefined;
   return `clients cannot connect: ${verdict.state === 'unreachable' ? verdict.cause : 'its port has never answered another node'}`;
 }
