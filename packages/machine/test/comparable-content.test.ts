@@ -14,6 +14,12 @@ test('the role that Redis has saved is no difference between nodes, but a settin
   expect(rewritten('maxmemory 2gb', 'appendonly yes')).not.toBe(primary);
 });
 
+test('the default flag that Redis adds to a user after a restart is no difference, but its opposite is', () => {
+  const before = rewritten('user default on #2bb8 ~* +@all');
+  expect(rewritten('user default on sanitize-payload #2bb8 ~* +@all')).toBe(before);
+  expect(rewritten('user default on skip-sanitize-payload #2bb8 ~* +@all')).not.toBe(before);
+});
+
 test('any other file is compared whole', () => {
   expect(compared('# a comment', 'replicaof a 1')).toBe('# a comment\nreplicaof a 1\n');
 });
