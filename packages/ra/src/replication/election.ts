@@ -87,7 +87,9 @@ const isConfirmed = (election: Election): boolean =>
 function suffices(election: Election, own: Position): boolean {
   const last = positionOf(election, election.record.members[0]);
   const isRecent = last?.source === 'aof' && hasReachedFloor(election.record, last);
-  return isRecent && own.term === last.term && own.offset === last.offset && isConfirmed(election);
+  return (
+    isRecent && own.term === last.term && (own.source === 'aof' || own.offset === last.offset) && isConfirmed(election)
+  );
 }
 
 /**
