@@ -11,7 +11,12 @@ const cases = [
   {
     name: 'redis',
     settings: /no snapshots|idle timeout/u,
-    faults: ['isolated primary', 'dead primary while DNS is silent'],
+    faults: [
+      'isolated primary',
+      'dead primary while DNS is silent',
+      'cold start with a dead standby',
+      'CONFIG REWRITE, then a switchover',
+    ],
   },
   {
     name: 'mariadb',
