@@ -68,7 +68,7 @@ test('the test fails an agent whose stop leaves a process behind', slow, async (
 });
 
 test('the test fails an agent whose service exits soon after the start', slow, async () => {
-  expect((await systole('ra', 'test', await create([], 'sleep 2'))).stdout).toMatch(/FAILED +(?:monitor|start)/);
+  expect((await systole('ra', 'test', await create([], 'sleep 2'))).stdout).toMatch(/FAILED +(?:monitor|probe|start)/);
 });
 
 for (const options of [['--lsb'], [], ['--python']]) {

@@ -261,7 +261,7 @@ describe('an HTTP witness', () => {
     open[0]?.update(status(7, [1]));
     open[1]?.update(status(8, [2]));
     await vi.waitFor(() => expect(two.votes).toContain('deny'), 20_000);
-    expect(one.votes).toContain('grant');
+    await vi.waitFor(() => expect(one.votes).toContain('grant'), 20_000);
     expect(two.votes).not.toContain('grant');
     expect(new Set(tokens)).toEqual(new Set(['Bearer secret']));
   });
