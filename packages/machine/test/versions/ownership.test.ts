@@ -26,12 +26,16 @@ test.for(['echo "the site" >etc/app/conf', 'echo "the site" >etc/app/extra', 'ln
   },
 );
 
-test("a package's own file is replaced without --force", skipIf(needs('dpkg-query').unmet), async () => {
-  await using own = await machine();
-  const { version } = await own.publish();
-  await own.sh('cp /bin/true etc/app/conf; ln -s /bin/false etc/app/enabled');
-  await expect(rehearseFiles(own.state, own.installation(version))).resolves.toBeUndefined();
-});
+test(
+  "a package's own file is replaced without --force",
+  skipIf(needs('dpkg-query', '/var/lib/dpkg/status').unmet),
+  async () => {
+    await using own = await machine();
+    const { version } = await own.publish();
+    await own.sh('cp /bin/true etc/app/conf; ln -s /bin/false etc/app/enabled');
+    await expect(rehearseFiles(own.state, own.installation(version))).resolves.toBeUndefined();
+  },
+);
 
 test('a file with an extended attribute is refused', skipIf(needs('python3').unmet), async () => {
   await using own = await machine();
