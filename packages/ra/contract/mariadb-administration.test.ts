@@ -17,7 +17,7 @@ key() { echo -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=$
 openssl req -x509 $(key root) -out root.pem
 openssl req -x509 $(key chain) -out chain.pem -CA root.pem -CAkey root.key
 openssl req $(key ${a}) | openssl x509 -req -days 1 -CA chain.pem -CAkey chain.key -out ${a}.pem
-openssl req $(key ${b}) | openssl x509 -req -days -1 -CA chain.pem -CAkey chain.key -out ${b}.pem
+openssl req $(key ${b}) | openssl x509 -req -days 0 -CA chain.pem -CAkey chain.key -out ${b}.pem
 echo "1;$(openssl rand -hex 32)" >keys; chown -R mysql .`;
   await run(['sh', '-ec', script, work]);
   const options = (

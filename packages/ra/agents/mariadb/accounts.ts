@@ -82,9 +82,9 @@ export function initStatements(secret: string, gtids: string | undefined): strin
     .join('');
 }
 
-/** The option file for MariaDB's own tools. */
+/** The option file for MariaDB's own tools. Since 11.4, they would verify the server's certificate even on the socket, and refuse its name. */
 export function clientOptions(secret: string, { socket }: Layout, config: string | undefined): string {
   const group = (name: string, account: keyof typeof accounts): string =>
-    `[${name}]\nuser=${accounts[account]}\npassword=${passwordFor(account, secret)}\nhost=localhost\nsocket=${socket}\n`;
+    `[${name}]\nuser=${accounts[account]}\npassword=${passwordFor(account, secret)}\nhost=localhost\nsocket=${socket}\nloose-skip-ssl\nloose-skip-ssl-verify-server-cert\n`;
   return `${config === undefined ? '' : `!include ${config}\n`}${group('client', 'agent')}${group('mariadb-backup', 'backup')}`;
 }
