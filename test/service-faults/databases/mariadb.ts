@@ -87,6 +87,15 @@ const administer =
     await expectWrites(scene, `after ${statements}`);
   };
 
+/** An operator sets this on purpose, so the cluster reports it and does not undo it. */
+async function setReadOnly(scene: Scene): Promise<void> {
+  await scene.cluster.sh(scene.active, asRoot('SET GLOBAL read_only = ON'));
+  await settle();
+  const text = await status(scene);
+  if (!text.includes('--read-only')) scene.falseClaim(`the status does not say why clients cannot write:\n${text}`);
+  await administer('SET GLOBAL read_only = OFF')(scene);
+}
+
 const faults: Readonly<Record<string, Kind['inject']>> = {
   'MEMORY table, then a reboot of a standby': rebootWithMemoryTable,
   'FLUSH PRIVILEGES on every node, then a switchover': (scene) =>
@@ -100,7 +109,7 @@ const faults: Readonly<Record<string, Kind['inject']>> = {
       .then(settle)
       .then(() => switchOver(scene)),
   'RESET MASTER': administer('RESET MASTER'),
-  'read_only set on the primary': administer('SET GLOBAL read_only = ON'),
+  'read_only set on the primary': setReadOnly,
 };
 
 export const mariadb: Database = {
