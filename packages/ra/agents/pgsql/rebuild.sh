@@ -183,7 +183,7 @@ count_copy() {
 # has_copies_left REASON
 has_copies_left() {
 	copies=$(grep -scxF "$own_status" "$run_dir/copies")
-	[ "${copies:-0}" -ge $copies_max ] || return 0
+	[ "${copies:-0}" -ge "$copies_max" ] || return 0
 	read -r _ last_failure 2>/dev/null <"$run_dir/copy-after" || last_failure=$1
 	remedy="\"systole postgresql rejoin\" on $self"
 	[ "$own_status" != REJOIN ] || remedy="\"systole node standby $self\" and \"systole node online $self\""
