@@ -329,6 +329,14 @@ describe('versions', skipIf(notHere, needs('nginx', 'openssl', 'curl', 'python3'
     await cluster.sh('n1', 'mkdir /root/report; cd /root/report; systole report all.tar.gz && tar -xf all.tar.gz');
     expect(await output('n1', 'grep -rl out2put /root/report')).toBe('');
 
+    // A service is tested wherever it appears in the command.
+    const release = "--min-uptime 1s --run 'install-shop 3' --undo 'install-shop 2'";
+    expect(
+      await output('n1', `systole service deploy worker shop ${release} --test http://localhost:8080/none`),
+    ).toMatch(
+      /worker does not serve the URL.*after the restart of shop, --test failed.*the previous release was restored/s,
+    );
+
     // A power cut interrupts the migration.
     const deploying = output(active, deploy(4, 2, 'echo 4 >>/opt/migrated; sync; touch /run/held; sleep 100'));
     await expect.poll(() => onEach('ls /run/held'), poll).toContain('/run/held');
@@ -339,8 +347,12 @@ describe('versions', skipIf(notHere, needs('nginx', 'openssl', 'curl', 'python3'
     await expect
       .poll(() => output(survivor, 'systole service show shop'), poll)
       .toContain('--once may have run partly');
-    expect(await output(survivor, deploy(4, 2))).toContain('To run it again, use --force');
-    await cluster.sh(survivor, deploy(4, 2).replace('systole', 'systole --force'));
+    // Neither a later procedure nor --force is a decision about it.
+    await cluster.sh(survivor, 'systole service set shop --start-timeout 100s');
+    expect(await status(survivor)).toContain(`was interrupted on ${migrating}`);
+    expect(await output(survivor, deploy(4, 2).replace('systole', 'systole --force'))).toContain('with --once-checked');
+    await cluster.sh(survivor, `${deploy(4, 2)} --once-checked`);
+    expect(await status(survivor)).not.toContain('--once');
     await cluster.lab.switchOn(migrating);
     await expect.poll(() => onEach('curl -s -m 2 localhost:8080'), poll).toEqual(['4', '4', '4']);
     expect((await onEach('grep 4 /opt/migrated')).join('')).toBe('44');

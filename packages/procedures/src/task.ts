@@ -159,6 +159,8 @@ export interface FilesInstallation extends VersionOf {
 
 export interface ReleaseCommand extends VersionOf {
   readonly step: keyof Release;
+  /** For `test`: the other services of the release whose instances on this node have passed it. */
+  readonly passed?: readonly string[] | undefined;
   /** The installed versions of the files of all services. What the command changes among them is recorded. */
   readonly files: readonly string[];
   /** The path of the driver for health checks. */

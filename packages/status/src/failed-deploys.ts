@@ -1,14 +1,21 @@
-/** Warns of the deploys that have failed while no command was watching them. */
+/** Warns of the deploys that have failed while no command was watching them, and of interrupted migrations. */
 import type { StatusReport } from '@systole/api';
 import { isDeployKind } from '@systole/api/service-rows';
-import { type Cib, proceduresIn, serviceOf } from '@systole/cib';
+import { type Cib, describeInterruptedOnce, interruptedOnceIn, proceduresIn, serviceOf } from '@systole/cib';
 import { printable, sh } from '@systole/kernel';
 
 /** The release may have been repaired without another deploy. `service show` has the outcome for longer. */
 const shownForS = 24 * 3600;
 
 /** `now` is Unix time in milliseconds. */
-export const failedDeploys = ({ status, configuration }: Cib, now: number): StatusReport['messages'] =>
+export const failedDeploys = (cib: Cib, now: number): StatusReport['messages'] => [
+  ...unreportedFailures(cib, now),
+  ...interruptedOnceIn(cib).map(
+    (one) => ({ level: 'warning', text: printable(describeInterruptedOnce(one)) }) as const,
+  ),
+];
+
+const unreportedFailures = ({ status, configuration }: Cib, now: number): StatusReport['messages'] =>
   (status.outcomes ?? []).flatMap(({ kind, service = '', result, cause = '', endedAt, isUnreported }) => {
     const hasFailed = isDeployKind(kind) && (result === 'failed' || result === 'rolledBack');
     if (!hasFailed || isUnreported !== true || now / 1000 - endedAt > shownForS) return [];

@@ -1,5 +1,5 @@
 /** The effect of each meta attribute of resources and alerts, each operation attribute and each node attribute. */
-import { recoveryClass, servicesOfConfiguration, versionsOf } from '@systole/cib';
+import { recoveryClass, servicesOfConfiguration, interruptedOnceIn, versionsOf } from '@systole/cib';
 import { unitServices } from '@systole/diagnostics/findings/service-units';
 import { inspectUnits } from '@systole/diagnostics/findings/unit-facts';
 import { unitHazards } from '@systole/diagnostics/findings/unit-hazards';
@@ -151,6 +151,9 @@ export const resourceMetaEffects: Effects = {
   // No node reports that it has the version.
   'systole-files-version': effect(version, 1, 0, (setting) => startsOfWeb(`systole-files=/etc/web ${setting}`)),
   'systole-release': effect(version, 1, 0, startsOfWeb),
+  'systole-unfinished-once': effect('n2', [], [{ service: 'web', node: 'n2' }], (setting) =>
+    interruptedOnceIn(cluster(web(meta(setting))).cib),
+  ),
   'prevent-external-start': effect('false', [], ['boot'], async (setting) => {
     const services = unitServices(cluster(`primitive shop systemd:shop ${meta(setting)}`).cib, 'n1', present);
     const units = await inspectUnits(['shop.service'], () =>

@@ -163,6 +163,10 @@ export const resourceMeta = {
     type: text,
     help: 'The current release of the service. A node that lacks it catches up before it starts the service. "service deploy --run" sets it',
   },
+  'systole-unfinished-once': {
+    type: text,
+    help: 'The node and the deploy whose --once command has begun, and has no known result. While it is set, "service deploy --run" requires --once-checked',
+  },
   'systole-defaults': {
     type: text,
     help: "The timeouts and the files that the service commands have found for a service's program. Editing it does not change the service",

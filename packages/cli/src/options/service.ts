@@ -27,9 +27,10 @@ export const deployOptions = [
     '--once COMMAND',
     'with --run: a shell command, such as a migration, that runs on one node before the first restart',
   ],
+  ['--once-checked', 'with --run: confirm that you have checked the effects of an interrupted --once'],
   [
     '--test CHECK',
-    'with --run: a URL or a command that must pass on each instance of the first service after its restart',
+    'with --run: a command that must pass on each instance after its restart, or a URL that must respond on each instance that serves it',
   ],
   ['--undo COMMAND', 'with --run: the shell command that returns a node to the previous release'],
   ['--node NODE', 'restart only the instance on this node'],

@@ -149,7 +149,7 @@ export const service: Level = {
       safety: { simulatedAs: 'begin' },
       needsCluster: true,
       usage: [
-        'NAME … --run COMMAND --undo COMMAND [--once COMMAND] [--test CHECK] [--min-uptime DURATION]',
+        'NAME … --run COMMAND --undo COMMAND [--once COMMAND] [--once-checked] [--test CHECK] [--min-uptime DURATION]',
         'NAME [--node NODE] [--min-uptime DURATION]',
       ],
       details:
@@ -157,7 +157,8 @@ export const service: Level = {
         'serve no clients. If a step fails, --undo runs on every node that was changed. A node that was offline, or is added ' +
         'later, runs --run before it starts the service. The commands run as root.\n\n' +
         'Several services get the release together: each node runs --run once, and restarts its instances of all of them. ' +
-        '--once runs on one node only, and is neither undone nor repeated by a node that catches up.\n\n' +
+        '--once runs on one node only, and is neither undone nor repeated by a node that catches up. ' +
+        'If it is interrupted, the next deploy with --run requires --once-checked.\n\n' +
         'Without --run, install the release on the nodes first, without restarting it. That retires the stored commands. ' +
         'A stateless service is restarted on one node at a ' +
         'time: first on the standbys, and then, after the address has moved, on the active node. The command stops at the ' +

@@ -12,6 +12,8 @@ import {
   type Resource,
   resourcesWithin,
   unconditionalValues,
+  unfinishedOnceMetaName,
+  unfinishedOnceOf,
   versionKinds,
   versionMetaNames,
   versionsOf,
@@ -116,13 +118,24 @@ function withVersions(live: Configuration, wanted: Configuration): Configuration
   return { ...wanted, resources };
 }
 
+/** So does the record of an interrupted migration, which an earlier configuration may also have after the operator has resolved it. */
+function withUnfinishedOnce(live: Configuration, wanted: Configuration): Configuration {
+  const records = new Map(live.resources.map((top) => [top.id, unfinishedOnceOf(top)]));
+  const differs = (top: Resource): boolean => records.has(top.id) && records.get(top.id) !== unfinishedOnceOf(top);
+  if (!wanted.resources.some(differs)) return wanted;
+  const resources = wanted.resources.map((top) =>
+    differs(top) ? withMeta(top, { [unfinishedOnceMetaName]: records.get(top.id) }) : top,
+  );
+  return { ...wanted, resources };
+}
+
 /** Gives a configuration that replaces `live` the records that it would lose. */
 export function withDataRecords(
   live: Configuration,
   replacement: Configuration,
   earlier?: Iterable<Configuration>,
 ): Configuration {
-  const wanted = withVersions(live, replacement);
+  const wanted = withUnfinishedOnce(live, withVersions(live, replacement));
   const lost = Map.groupBy(lostRecords(live, wanted, earlier), ({ top }) => top);
   if (lost.size === 0) return wanted;
   const resources = wanted.resources.map((top): Resource => {

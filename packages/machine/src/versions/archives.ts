@@ -28,8 +28,8 @@ export interface PublishedFiles extends FileTree {
 
 export interface Archive {
   readonly files?: PublishedFiles;
-  /** `services` is present if there are several. */
-  readonly release?: Release & { readonly services?: readonly string[] };
+  /** If there are several services, `services` names them, and `tested` those for which `test` must pass. */
+  readonly release?: Release & { readonly services?: readonly string[]; readonly tested?: readonly string[] };
 }
 
 export const archiveDirectory = (state: string): string => join(state, 'versions');

@@ -28,7 +28,7 @@ const fingerprintOf = ({ entries }: FileTree, path: string): string =>
 export async function recordingChanges(
   state: string,
   versions: readonly string[],
-  command: () => Promise<void>,
+  succeeds: () => Promise<boolean>,
 ): Promise<void> {
   const watched: { readonly version: string; readonly before: FileTree }[] = [];
   for (const version of versions) {
@@ -36,7 +36,7 @@ export async function recordingChanges(
     const before = files && (await readableTree(files.roots));
     if (before !== undefined) watched.push({ version, before });
   }
-  await command();
+  if (!(await succeeds())) return;
   for (const { version, before } of watched) {
     const after = await readableTree(before.roots);
     const changed = after === undefined ? [] : differencesOf(before, after);

@@ -5,7 +5,7 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatDuration } from '@systole/kernel';
+import { defined, formatDuration } from '@systole/kernel';
 import type { ReleaseCommand } from '@systole/procedures/task';
 import { parseHealthCheck } from '@systole/ra/health-check-attribute';
 import { releaseCommandTimeoutMs, releaseLogName } from '@systole/services/versions/rollouts';
@@ -20,6 +20,13 @@ const warmUpMs = 10_000;
 const testEveryMs = 1000;
 /** The exit status of `timeout`. */
 const timedOut = 124;
+/** A shell adds the number of the signal that has killed a command to this exit status. */
+const signalBase = 128;
+
+interface CommandFailure {
+  readonly text: string;
+  readonly wasKilled: boolean;
+}
 
 /**
  * Returns why the command has failed, without its output, which may contain secrets. The lock makes it wait for one that an earlier daemon has left running. The output goes to a
@@ -42,7 +49,10 @@ async function failureOf(state: string, { service, step }: ReleaseCommand, comma
     code === timedOut
       ? `timed out after ${formatDuration(timeoutMs)}`
       : `failed with ${signal ?? `exit status ${code}`}`;
-  return `--${step} ${ending} (see ${path})`;
+  return {
+    text: `--${step} ${ending} (see ${path})`,
+    wasKilled: code === null || code === timedOut || code > signalBase,
+  };
 }
 
 async function checkFailureOf({ healthCheck }: ReleaseCommand, target: string): Promise<string | undefined> {
@@ -58,25 +68,34 @@ async function checkFailureOf({ healthCheck }: ReleaseCommand, target: string): 
 
 async function testFailureOf(state: string, request: ReleaseCommand, test: string): Promise<string | undefined> {
   for (const end = performance.now() + warmUpMs; ; await sleep(testEveryMs)) {
-    const failure = await (parseHealthCheck(test).kind === 'command'
-      ? failureOf(state, request, test, testTimeoutMs)
-      : checkFailureOf(request, test));
+    const failure =
+      parseHealthCheck(test).kind === 'command'
+        ? (await failureOf(state, request, test, testTimeoutMs))?.text
+        : await checkFailureOf(request, test);
     if (failure === undefined || performance.now() > end) return failure;
   }
 }
 
-/** @throws Error if the command fails. */
-export async function runRelease(state: string, given: ReleaseCommand): Promise<void> {
-  const { version, step, files } = given;
-  const { [step]: command, services = [] } = await needArchive(state, version, 'release');
-  // The first service of a release is the one that is tested, and that has the logs.
-  const request = { ...given, service: services[0] ?? given.service };
-  if (command === undefined || (step === 'test' && request.service !== given.service)) return;
-  const run = async (): Promise<void> => {
-    const failure = await (step === 'test'
-      ? testFailureOf(state, request, command)
-      : failureOf(state, request, command, releaseCommandTimeoutMs));
-    if (failure !== undefined) throw new Error(failure);
-  };
-  await recordingChanges(state, step === 'test' ? [] : files, run);
+/** Returns the problem if the command has exited with an error. @throws Error if it was killed, so that its result is unknown. */
+export async function runRelease(state: string, given: ReleaseCommand): Promise<{ readonly problem?: string }> {
+  const { version, step, files, service, passed = [] } = given;
+  const { [step]: command, services = [service], tested = services } = await needArchive(state, version, 'release');
+  // The restart of a service that does not serve the URL may still break it, so an instance that has passed is tested again.
+  const isTested = [service, ...passed].some((one) => tested.includes(one));
+  if (command === undefined || (step === 'test' && !isTested)) return {};
+  if (step === 'test') {
+    const failure = await testFailureOf(state, given, command);
+    return defined({
+      problem: failure && (services.length > 1 ? `after the restart of ${service}, ${failure}` : failure),
+    });
+  }
+  // The command runs once for all services, and the first one has its log.
+  const request = { ...given, service: services[0] ?? service };
+  let failure: CommandFailure | undefined;
+  await recordingChanges(state, files, async () => {
+    failure = await failureOf(state, request, command, releaseCommandTimeoutMs);
+    return failure === undefined;
+  });
+  if (failure?.wasKilled === true) throw new Error(failure.text);
+  return defined({ problem: failure?.text });
 }

@@ -122,20 +122,32 @@ test('the output of a command that fails stays in its log, and one that leaves a
   });
   await storeArchive(own.state, bytes);
   const subject = { service: 'app', version: versionOf(bytes), healthCheck: '', files: [] };
-  await expect(runRelease(own.state, { ...subject, step: 'run' })).rejects.toThrow(
-    new Error(`--run failed with exit status 3 (see ${own.state}/deploy-app-run.log)`),
-  );
+  await expect(runRelease(own.state, { ...subject, step: 'run' })).resolves.toEqual({
+    problem: `--run failed with exit status 3 (see ${own.state}/deploy-app-run.log)`,
+  });
   expect(await own.sh('cat state/deploy-app-run.log')).toBe('no app');
-  await expect(runRelease(own.state, { ...subject, step: 'test' })).resolves.toBeUndefined();
+  await expect(runRelease(own.state, { ...subject, step: 'test' })).resolves.toEqual({});
 });
 
-test('only the first service of a release is tested', async () => {
+test('a command that is killed has no result', async () => {
   await using own = await machine();
-  const bytes = packArchive({ release: { run: ':', undo: ':', test: 'echo tested', services: ['web', 'worker'] } });
+  const bytes = packArchive({ release: { run: ':', undo: ':', once: "sh -c 'kill -9 $$'" } });
+  await storeArchive(own.state, bytes);
+  const subject = { service: 'app', version: versionOf(bytes), healthCheck: '', files: [] };
+  await expect(runRelease(own.state, { ...subject, step: 'once' })).rejects.toThrow('--once failed');
+});
+
+test('each service that the test applies to is tested, and any other one beside an instance that has passed', async () => {
+  await using own = await machine();
+  const [services, tested] = [
+    ['worker', 'web', 'api'],
+    ['web', 'api'],
+  ];
+  const bytes = packArchive({ release: { run: ':', undo: ':', test: 'echo $SYSTOLE_SERVICE', services, tested } });
   await storeArchive(own.state, bytes);
   const subject = { version: versionOf(bytes), healthCheck: '', files: [], step: 'test' } as const;
-  await runRelease(own.state, { ...subject, service: 'worker' });
-  expect(await own.sh('ls state')).toBe('versions');
-  await runRelease(own.state, { ...subject, service: 'web' });
-  expect(await own.sh('cat state/deploy-web-test.log')).toBe('tested');
+  for (const service of services) await runRelease(own.state, { ...subject, service });
+  expect(await own.sh('cat state/deploy-*-test.log')).toBe('api\nweb');
+  await runRelease(own.state, { ...subject, service: 'worker', passed: ['web'] });
+  expect(await own.sh('cat state/deploy-worker-test.log')).toBe('worker');
 });

@@ -46,6 +46,8 @@ export interface Work extends Subject {
   readonly partners?: readonly Work[];
   /** Another service of the same release has installed it already. */
   readonly isRedundant?: true;
+  /** For a test: the other services of the same release whose instances on this node have passed it. */
+  readonly passed?: readonly string[];
 }
 
 const withPartners = (work: Work): readonly Work[] => [work, ...(work.partners ?? [])];
@@ -139,9 +141,16 @@ export class NodeKeeper {
     const intents = new Map(
       decisions.map(({ service, kinds }) => [service, kinds.find(({ kind }) => kind === 'release')?.intent]),
     );
-    const work = joined(ready, intents).map((one) =>
-      this.#isRedundant(one) ? { ...one, isRedundant: true as const } : one,
-    );
+    const passed = ({ version }: VersionAction): readonly string[] =>
+      reports.flatMap(([service, { release }]) => {
+        const hasPassed = release?.version === version && release.state === 'ready';
+        return hasPassed && demandOf({ service, kind: 'release' }).instance.isServing() ? service : [];
+      });
+    const work = joined(ready, intents).map((one): Work => ({
+      ...one,
+      ...(this.#isRedundant(one) && { isRedundant: true }),
+      ...(one.action.type === 'test' && { passed: passed(one.action) }),
+    }));
     for (const one of work.flatMap(withPartners)) {
       this.#busy.add(one.service);
       this.#keeper(one).begin(one.action, demandOf(one));

@@ -79,6 +79,8 @@ export const changesMachine = ({ type }: VersionAction): boolean =>
 
 export interface ActionResult {
   readonly problem?: string;
+  /** After `once`: the command may have run partly. */
+  readonly isInterrupted?: boolean;
   /** After `install` and `undo`: how a running instance gets the change. Absent if it need not. */
   readonly loadsBy?: 'reload' | 'restart';
   readonly saved?: SavedFiles;
@@ -118,6 +120,7 @@ export interface KeeperDecision {
 interface Attempt {
   readonly version: string;
   readonly problem: string | undefined;
+  readonly isInterrupted: boolean;
   readonly count: number;
   readonly retryAt: number;
 }
@@ -188,13 +191,14 @@ export class VersionKeeper {
     this.#update({ pending: action.version, trial: trial ?? (action.isTrial ? begun : undefined) });
   }
 
-  finish(action: VersionAction, { problem, loadsBy, saved }: ActionResult, demand: Demand): void {
+  finish(action: VersionAction, result: ActionResult, demand: Demand): void {
+    const { problem, loadsBy, saved } = result;
     const { type, version } = action;
     const { trial, stale = [] } = this.#installed;
     const { runs } = demand.instance;
     this.#active = undefined;
     if (this.#keptSince !== undefined && changesMachine(action)) this.#keptSince = demand.now;
-    if (problem !== undefined || type === 'restart') return this.#postpone(action, problem, demand);
+    if (problem !== undefined || type === 'restart') return this.#postpone(action, result, demand);
     this.#attempts.delete(keyOf(action));
     if (type === 'fetch' || type === 'rehearse' || type === 'check') this.#done.add(keyOf(action));
     if (type === 'reload') this.#update({ stale: undefined });
@@ -227,7 +231,7 @@ export class VersionKeeper {
     this.#installed = { ...this.#installed, ...changes };
   }
 
-  #postpone(action: VersionAction, problem: string | undefined, { now, rollout }: Demand): void {
+  #postpone(action: VersionAction, { problem, isInterrupted = false }: ActionResult, { now, rollout }: Demand): void {
     const { fetchRetryMs, retryMinMs, retryMaxMs } = keeperTiming;
     const { type, version } = action;
     const count = this.#attempts.get(keyOf(action))?.count ?? 0;
@@ -237,6 +241,7 @@ export class VersionKeeper {
     this.#attempts.set(keyOf(action), {
       version,
       problem,
+      isInterrupted,
       count: count + 1,
       retryAt: isFinal ? Infinity : now + delayMs,
     });
@@ -321,9 +326,9 @@ export class VersionKeeper {
     const action = { type: 'once', version } as const;
     const step = { state: 'updating', intent: keyOf(action) } as const;
     if (once === undefined || this.#active !== undefined) return { ...step, action: hasQuorum ? action : undefined };
-    const text = this.#attempts.get(keyOf(action))?.problem;
-    const interruption = { text: '--once was interrupted, and may have run partly', isInterrupted: true } as const;
-    return { ...step, problem: { version, ...(text === undefined ? interruption : { text }) } };
+    const { problem = '--once was interrupted', isInterrupted = true } = this.#attempts.get(keyOf(action)) ?? {};
+    const text = isInterrupted ? `${problem}, and may have run partly` : problem;
+    return { ...step, problem: { version, text, ...(isInterrupted && { isInterrupted }) } };
   }
 
   #isRelieved({ instance, now }: Demand): boolean {
@@ -390,7 +395,7 @@ export class VersionKeeper {
         trial: trial && { version: trial.version, ...defined({ base: trial.base }) },
         prepared: preparations.length === 0 ? rollout?.version : undefined,
         awaits: step.awaits,
-        problem: preparations.map(failureOf).find(Boolean) ?? failure ?? step.problem,
+        problem: step.problem ?? preparations.map(failureOf).find(Boolean) ?? failure,
         saved,
       }),
     };

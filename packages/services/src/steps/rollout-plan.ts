@@ -25,6 +25,8 @@ export interface RolloutPlan extends Pick<Rollout, 'service' | 'kind' | 'version
   readonly programs?: readonly ServiceSurveyRequest[];
   /** The release has a `--once` command. */
   readonly hasOnce?: true;
+  /** The operator has checked the effects of an earlier `--once` command that was interrupted. */
+  readonly isOnceChecked?: true;
   /** The services that share the release, or a path. All get their new version, or none does. */
   readonly others?: readonly RolloutPlan[];
 }

@@ -8,6 +8,7 @@ import type { Rollout } from '../versions/rollouts.ts';
 import { holdersOf, monitorsOn } from './copies.ts';
 import { readingLog } from './health.ts';
 import type { ServiceAction, ServiceDecision, ServiceRound, ServiceStep } from './memory.ts';
+import { withOnceGuard, withoutOnceGuard } from './once-guard.ts';
 import type { RollPlan } from './restart-plan.ts';
 import { preparingRoll, rolling } from './roll.ts';
 import {
@@ -83,7 +84,9 @@ export function awaitInstalled(round: ServiceRound, plan: RolloutPlan, node: str
   const failure = own.map((one) => problemOn(round, one, node)).find(Boolean);
   if (failure !== undefined) return failure;
   if (own.every(isInstalled))
-    return once === undefined ? done : { ...done, memory: { once: { ...once, hasRun: true } } };
+    return once?.hasRun === false
+      ? { ...done, cib: withoutOnceGuard(round.cib, plan), memory: { once: { ...once, hasRun: true } } }
+      : done;
   // An installer may stop or break the running instance. Only what follows its restart counts.
   const added = problemsIn(round, plan).filter((one) => one.node === node && !earlierProblems.includes(one.key));
   if (plan.kind === 'files' || added.length === 0) return undefined;
@@ -126,6 +129,7 @@ function install(round: ServiceRound, plan: RolloutPlan, node: string): ServiceD
   return {
     isDone: false,
     text: `installing ${subjectOf(plan)} on ${node}${isOnce ? ', and running --once there' : ''}`,
+    ...(isOnce && { cib: withOnceGuard(round, plan, node) }),
     memory: {
       ...changing(round, plan, (rollout) => (rollout.planned.includes(node) ? including(rollout) : rollout)),
       ...(plan.kind === 'release' && { replacedMonitors: [...(round.memory.replacedMonitors ?? []), ...monitors] }),

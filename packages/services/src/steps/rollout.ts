@@ -11,6 +11,7 @@ import { byText } from '../by-text.ts';
 import { withCurrentVersion, withoutRelease } from './current-versions.ts';
 import { markingLogs, readingLog } from './health.ts';
 import type { ServiceAction, ServiceDecision, ServiceRound, ServiceStep } from './memory.ts';
+import { onceRefusal, settlingOnce, withoutOnceGuard } from './once-guard.ts';
 import { askingProbes, recordingBaseline, verifyingAddresses } from './reachability.ts';
 import { idleMs } from './restart-plan.ts';
 import { withoutRollRequest } from './roll.ts';
@@ -48,7 +49,9 @@ const copying = (plan: RolloutPlan): ServiceAction => ({
   decide: (round) => {
     if (round.memory.rollout === undefined) {
       const earlierProblems = problemsIn(round, plan).map(({ key }) => key);
-      return { isDone: false, memory: { ...changing(round, plan, (rollout) => rollout), earlierProblems } };
+      const memory = { ...changing(round, plan, (rollout) => rollout), earlierProblems };
+      const checked = plan.isOnceChecked && { cib: withoutOnceGuard(round.cib, plan) };
+      return onceRefusal(round.cib, plan) ?? { isDone: false, memory, ...checked };
     }
     const members = round.state.nodes.filter(({ kind, name }) => kind === 'member' && isOnline(round, name));
     const lacking = plansOf(plan).flatMap((own) =>
@@ -162,7 +165,11 @@ export function withRollout(plan: RolloutPlan, others: readonly ServiceStep[]): 
   // A procedure can ask the client probes about one service.
   const watched = [...endpoints.filter(({ addresses }) => addresses.length > 0), ...endpoints].slice(0, 1);
   const withdrawal = withdrawing(plan);
-  const undo = [...plans.map((own) => ({ text: withdrawal.text, edit: withoutRollRequest(own.service) })), withdrawal];
+  const undo = [
+    ...(plan.hasOnce ? [settlingOnce(plan)] : []),
+    ...plans.map((own) => ({ text: withdrawal.text, edit: withoutRollRequest(own.service) })),
+    withdrawal,
+  ];
   const last: ServiceAction['decide'] = (round) => laterFailure(round, plan) ?? done;
   const updating: readonly ServiceStep[] = [
     ...watched.flatMap((one) => [askingProbes(one), markingLogs(one.name), recordingBaseline(one)]),

@@ -35,6 +35,26 @@ test('a node runs the command of a shared release once for all its services', ()
   expect(installations({ 'web release': { version } })).toMatchObject([{ service: 'worker', isRedundant: true }]);
 });
 
+test('the test of a service names those of its release that have passed on the same node', () => {
+  const statements = (meta: string) => [
+    fence,
+    ...['web', 'worker', 'idle'].map((id) => `primitive ${id} systemd:${id} ${meta}`),
+    ...['web', 'worker'].map((id) => `location ${id}-here ${id} inf: n1`),
+    'location idle-elsewhere idle inf: n2',
+  ];
+  const { configuration } = cluster(statements(`meta systole-release=${version}`));
+  const installed = {
+    'web release': { version },
+    'idle release': { version },
+    'worker release': { version, isUntested: true },
+  };
+  const { all } = settle(
+    new NodeKeeper('n1', installed),
+    withQuorum({ ...cluster(statements('')), configuration }, true),
+  );
+  expect(all.filter(({ action }) => action.type === 'test')).toMatchObject([{ service: 'worker', passed: ['web'] }]);
+});
+
 const wiki = `primitive wiki systemd:wiki meta systole-files=/etc/wiki systole-files-version=${version}`;
 const running = cluster([fence, 'primitive wiki systemd:wiki']);
 const base = withQuorum({ ...running, configuration: cluster([fence, wiki]).configuration }, true);

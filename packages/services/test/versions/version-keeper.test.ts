@@ -90,6 +90,21 @@ test('a --once that was interrupted is reported, and is not repeated', () => {
   expect(keeper.decide(demand).report).toMatchObject({ state: 'updating', problem: { isInterrupted: true } });
 });
 
+test.for([true, false])('the failure of --once states whether it was interrupted: %s', (isInterrupted) => {
+  const trial = { version: 'new', base: 'old', before: { version: 'old' }, untouched: [] };
+  const [keeper, demand] = [
+    new VersionKeeper('release', { version: 'new', trial }),
+    demandIn({ ...turn, onceOn: 'n1' }),
+  ];
+  const action = keeper.decide(demand).action ?? expect.unreachable();
+  keeper.begin(action, demand);
+  keeper.finish(action, { problem: '--once failed', isInterrupted }, demand);
+  keeper.finish({ type: 'fetch', version: 'new' }, { problem: 'no archive' }, demand);
+  const { problem } = keeper.decide(demand).report ?? {};
+  expect(problem?.text).toMatch(/^--once failed/);
+  expect(problem?.isInterrupted ?? false).toBe(isInterrupted);
+});
+
 test('a node keeps the instance whose release it replaces, but no longer than a start waits', () => {
   const stopped = { isRunning: false, runs: [], isServing: () => false };
   const keeper = outdated('release');

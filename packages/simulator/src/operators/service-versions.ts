@@ -68,7 +68,13 @@ export class ServiceVersions {
         serviceNamed(cib.configuration, resource),
         request,
       );
-      yield* begin(run, rolloutClaim({ ...plan, ...(hasOnce && { hasOnce }) }, status.node));
+      yield* begin(
+        run,
+        rolloutClaim(
+          { ...plan, ...(kind === 'release' && { isOnceChecked: true }), ...(hasOnce && { hasOnce }) },
+          status.node,
+        ),
+      );
       const { rollback } = yield* watchOrCancel(run, runId);
       if (rollback !== undefined) throw new SystoleError('failed', rollback.cause);
     }

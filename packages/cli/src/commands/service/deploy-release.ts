@@ -1,12 +1,12 @@
 /** `systole service deploy --run`: installs one release of one or more services, node by node. */
 import type { Release } from '@systole/api';
-import { type Cib, reasonCodes } from '@systole/cib';
 import { defined, listed, SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { parseOptions } from '@systole/services/definition/validation';
 import { planRollout } from '@systole/services/keeper/plan-rollout';
 import { serviceNamed } from '@systole/services/parts';
 import { awaitNeededServices } from '@systole/services/steps/needed-services';
+import { onceRefusal } from '@systole/services/steps/once-guard';
 import { plannedNodes, together } from '@systole/services/steps/rollout-plan';
 import { present } from '../../host/time-zone.ts';
 import { liveCib } from '../../shell/change.ts';
@@ -17,7 +17,7 @@ import { restartSteps } from './interruptions.ts';
 import { serviceRow } from './list.ts';
 import { inTurn } from './procedure.ts';
 import { needFulfilled } from './report.ts';
-import { afterInterruptedOnce, runRollout } from './versions.ts';
+import { runRollout } from './versions.ts';
 
 /** @throws UsageError */
 export function releaseIn(options: Partial<Record<keyof Release | 'node', string | undefined>>): Release | undefined {
@@ -36,34 +36,28 @@ export function releaseIn(options: Partial<Record<keyof Release | 'node', string
   return { run, undo, ...defined({ test, once }) };
 }
 
-/** A pipeline that simply tries again must not repeat half of a migration. */
-function needNoInterruptedOnce({ status }: Cib, names: readonly string[]): void {
-  const last = status.outcomes?.find(
-    ({ service = '', reasonCode }) => names.includes(service) && reasonCode === reasonCodes.onceInterrupted,
-  );
-  if (last !== undefined)
-    throw refused(`the last deploy of ${last.service} failed: ${last.cause}\n${afterInterruptedOnce}`);
-}
-
 export async function deployRelease(
   context: Context,
   names: readonly [string, ...string[]],
   release: Release,
-  minUptimeMs?: number,
+  { minUptimeMs, isOnceChecked }: { readonly minUptimeMs: number | undefined; readonly isOnceChecked: boolean },
 ): Promise<void> {
-  const [{ isDryRun, isForced }, [name, ...others]] = [context.options, names];
+  const [{ isDryRun }, [name, ...others]] = [context.options, names];
   await inTurn(context, 'service-release', name, async () => {
     await execute(context, awaitNeededServices(startRun(context), names));
     const [cib, status] = [await liveCib(context), await context.client.status()];
     if (cib.header.hasQuorum !== true) throw new SystoleError('noQuorum', '"service deploy" requires quorum');
     const services = names.map((one) => serviceNamed(cib.configuration, one));
-    if (release.once !== undefined && !isForced) needNoInterruptedOnce(cib, names);
     const request = { name, release, isDryRun, ...(others.length > 0 && { others }) };
-    const { version } = await context.client.createVersion(request);
+    const { version, warnings } = await context.client.createVersion(request);
     const plan = {
       ...together(services.map((one) => planRollout(cib, present(), one, { kind: 'release', version, minUptimeMs }))),
       ...(release.once !== undefined && { hasOnce: true as const }),
+      ...(isOnceChecked && { isOnceChecked }),
     };
+    const refusal = onceRefusal(cib, plan);
+    if (refusal !== undefined) throw refused(refusal.cause);
+    for (const text of warnings) context.remark(text);
     for (const one of services.filter(({ isCloned }) => !isCloned))
       context.remark(`${one.name} runs on one node at a time, so it is unavailable while it restarts`);
     if (isDryRun) {

@@ -30,7 +30,10 @@ export async function deploy(context: Context, args: readonly string[]): Promise
   const uptime = values['min-uptime'];
   const minUptimeMs = uptime === undefined ? undefined : durationArgument(uptime, '--min-uptime');
   const release = releaseIn(values);
-  if (release !== undefined) return await deployRelease(context, [name, ...others], release, minUptimeMs);
+  const isOnceChecked = values['once-checked'] === true;
+  if (release !== undefined)
+    return await deployRelease(context, [name, ...others], release, { minUptimeMs, isOnceChecked });
+  if (isOnceChecked) throw new UsageError('service deploy: --once-checked requires --run');
   if (others.length > 0)
     throw new UsageError('service deploy: several services require --run; otherwise, deploy one after another');
   await inTurn(context, 'deploy', name, async () => {

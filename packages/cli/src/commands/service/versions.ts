@@ -1,6 +1,6 @@
 /** What the commands that bring a new version of a service's files or release have in common. */
 import type { FilesToPublish, NewVersion, StatusReport } from '@systole/api';
-import { attributesOn, nodeFacts, readFact, reasonCodes } from '@systole/cib';
+import { attributesOn, type Cib, describeInterruptedOnce, interruptedOnceIn, nodeFacts, readFact } from '@systole/cib';
 import { defined, indented, printable, SystoleError } from '@systole/kernel';
 import type { Progress } from '@systole/procedures/driven-record';
 import { refused } from '@systole/procedures/run';
@@ -75,11 +75,13 @@ export async function runRollout(
     const remarks = [
       ...copies,
       ...lost.map(({ name }) => `${name} undoes its part when it returns.`),
-      ...aboutOnce(result),
+      ...aboutOnce(result, await context.client.cib(), plan),
     ];
-    const output =
-      plan.kind === 'release' ? await deployOutput(context, plan.service, result.rollback.node, since) : '';
-    throw failureOf(plan, result, remarks, output);
+    const failedOn = plan.kind === 'release' ? result.rollback.node : undefined;
+    const outputs = await Promise.all(
+      plansOf(plan).map(({ service }) => deployOutput(context, service, failedOn, since)),
+    );
+    throw failureOf(plan, result, remarks, outputs.join(''));
   }
   const updated = [...new Set(rolloutsOf(result.memory ?? {}).flatMap(({ loading }) => loading))];
   for (const text of result.warnings ?? []) context.remark(`warning: ${text}`);
@@ -89,15 +91,13 @@ export async function runRollout(
   return updated;
 }
 
-function aboutOnce({ rollback, memory }: Progress<ServiceMemory>): readonly string[] {
-  const { node, hasRun = false } = memory?.once ?? {};
-  if (rollback?.reasonCode === reasonCodes.onceInterrupted) return [afterInterruptedOnce];
-  if (node === undefined) return [];
+function aboutOnce({ memory }: Progress<ServiceMemory>, cib: Cib, { service }: RolloutPlan): readonly string[] {
+  if (memory?.once === undefined) return [];
+  const { node, hasRun } = memory.once;
+  const interrupted = interruptedOnceIn(cib).find((one) => one.service === service);
+  if (interrupted !== undefined) return [`Warning: ${describeInterruptedOnce(interrupted)}.`];
   return [`${hasRun ? `--once has run on ${node}, and` : `If --once has run on ${node}, it`} was not undone.`];
 }
-
-export const afterInterruptedOnce =
-  'Check what --once has done. If it is complete, deploy again without it. To run it again, use --force.';
 
 function failureOf(
   plan: RolloutPlan,

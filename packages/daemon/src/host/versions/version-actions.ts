@@ -38,11 +38,9 @@ export async function perform(parts: ActionParts, work: Work, files: readonly st
   const needsProof = action.type === 'install' && action.isTrial;
   const subject = { service: name, version: action.version };
   const command = async (step: ReleaseCommand['step']): Promise<ActionResult> => {
-    await tasks.query(
-      { name: 'version-command', input: { ...subject, step, files, healthCheck: parts.healthCheck } },
-      noTimeout,
-    );
-    return step === 'test' || step === 'once' ? {} : { loadsBy: 'restart' };
+    const input = { ...subject, step, files, passed: work.passed, healthCheck: parts.healthCheck };
+    const result = await tasks.query<ActionResult>({ name: 'version-command', input }, noTimeout);
+    return step === 'test' || step === 'once' ? result : { ...result, loadsBy: 'restart' };
   };
   const loading = async (outcome: FilesOutcome | null): Promise<ActionResult> =>
     outcome === null || outcome.isLoaded
@@ -68,8 +66,13 @@ export async function perform(parts: ActionParts, work: Work, files: readonly st
       if (kind === 'release') return await command('undo');
       return await loading(await tasks.query({ name: 'version-undo', input: subject }, noTimeout));
     case 'test':
+      return await command('test');
     case 'once':
-      return await command(action.type);
+      // Only its exit status shows that the command has ended by itself.
+      return await command('once').catch((error: unknown) => ({
+        problem: (error as Error).message,
+        isInterrupted: true,
+      }));
     default:
       return service === undefined ? {} : defined({ problem: await act(parts, service, action.type) });
   }

@@ -151,7 +151,7 @@ export class VersionHost {
     }
     if (result.problem !== undefined) {
       const masked = withoutCredentials(result.problem, echoesIn(this.#parts.node.cib.configuration));
-      result = { problem: printable(masked).slice(0, problemCharactersMax) };
+      result = { ...result, problem: printable(masked).slice(0, problemCharactersMax) };
     }
     if (changesDisk && work.kind === 'release') await this.#compareNow(work);
     this.#keeper.finish(work, result, this.#view);

@@ -13,6 +13,7 @@ import { planRollout } from '@systole/services/keeper/plan-rollout';
 import { serviceNamed } from '@systole/services/parts';
 import { beginProcedure } from '@systole/services/steps/turn';
 import { describeKept } from '@systole/services/versions/kept';
+import { testedServices } from '@systole/services/versions/tested-services';
 import type { Backend } from '../../http/request/backend.ts';
 import type { ActionParts } from './version-actions.ts';
 
@@ -46,9 +47,17 @@ export class VersionMaker {
       return isDryRun ? await this.#rehearsed(name, created) : created;
     }
     if (release === undefined) throw new SystoleError('invalid', 'specify files or a release');
-    const bytes = packArchive({ release: { ...release, ...(others.length > 0 && { services: [name, ...others] }) } });
+    const [{ configuration }, services] = [node.cib, [name, ...others]];
+    const parts = services.map((one) => serviceNamed(configuration, one));
+    const tested = testedServices(configuration, parts, release.test ?? '');
+    const bytes = packArchive({ release: { ...release, ...(others.length > 0 && { services, tested }) } });
+    const untested = services.filter((one) => !tested.includes(one));
+    const warnings = untested.map(
+      (one) =>
+        `${one} does not serve the URL of --test, so on a node without ${tested.join(' or ')}, only its health check verifies it`,
+    );
     if (!isDryRun) await storeArchive(state, bytes);
-    return { version: versionOf(bytes), changes: [], warnings: [] };
+    return { version: versionOf(bytes), changes: [], warnings };
   }
 
   /** Begins the next adoption that is due. Another procedure may take the turn first, and it is then due again later. */
