@@ -32,7 +32,7 @@ const fails = (line: string, status: number, says?: RegExp): LiveCommand =>
 
 export const commands = (folder: string): readonly LiveCommand[] => [
   // --- top level
-  of('help', { says: /resource.*start, stop, move/ }),
+  of('help', { says: /service move +move a service/ }),
   of('help resource move', { says: /temporary location constraint/ }),
   of('ls', { says: /configure\// }),
   asks('status', /Cluster is healthy/),

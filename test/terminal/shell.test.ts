@@ -206,7 +206,7 @@ fi
     expect(await terminal.text()).not.toContain('paged');
     await terminal.line('options set pager cat');
     await terminal.line('help');
-    await terminal.sees(/^ +configure /m);
+    await terminal.sees(/^ +resource, configure, /m);
     await terminal.line('options reset');
     expect((await node.run('help')).stdout).toContain('configure');
   });

@@ -6,15 +6,26 @@ import {
   type Level,
   usageOf,
 } from '../../packages/cli/src/interpreter/command-tree.ts';
+import { furtherWords, pacemakerCommands, taskGroups } from '../../packages/cli/src/interpreter/tasks.ts';
 import { optionHelp } from '../../packages/cli/src/options/global.ts';
 import { root } from '../../packages/cli/src/tree/root.ts';
 import { blocks, code, codeBlock, plain, type Sections, sentence, table } from './markdown.ts';
 import type { Option } from '../../packages/cli/src/shell/command-options.ts';
 
+const links = (paths: readonly string[]): string =>
+  paths.map((path) => `[${code(path)}](#${path.replaceAll(' ', '-')})`).join(', ');
+
 export function commandSections(): Sections {
   const entries = root.children.filter(isOffered);
   return {
-    overview: `The commands are ${entries.map(({ word }) => `[${code(word)}](#${word})`).join(', ')}.`,
+    overview: blocks(
+      table(
+        ['Task', 'Commands'],
+        taskGroups.map(({ title, commands }) => [title, links(commands)]),
+      ),
+      `Further commands are under ${links(furtherWords(entries.map(({ word }) => word)))}.`,
+      `${pacemakerCommands.title}: ${links(pacemakerCommands.commands)}.`,
+    ),
     options: optionTable(optionHelp),
     commands: blocks(...entries.map((entry) => describe(entry, []))),
   };

@@ -6,6 +6,7 @@ import type { Context } from '../shell/context.ts';
 import { optionHelp } from '../options/global.ts';
 import { find } from './find.ts';
 import type { Option } from '../shell/command-options.ts';
+import { furtherWords, pacemakerCommands, type TaskGroup, taskGroups } from './tasks.ts';
 
 /** Help is wrapped at this width in pipes and on wide terminals. */
 const COLUMNS_MAX = 120;
@@ -37,31 +38,11 @@ function commandSections(command: Command, path: readonly string[], columns: num
   ];
 }
 
-/** The top-level commands by task. Any other is listed with the last group. */
-const tasks: Readonly<Record<string, readonly string[]>> = {
-  'Run services:': ['service', 'postgresql', 'mariadb', 'redis'],
-  'See what is happening:': ['status', 'explain', 'history', 'availability', 'report'],
-  'Set up the cluster:': ['cluster', 'stonith', 'sbd', 'quorum', 'net', 'remote', 'key'],
-  'Operate the cluster:': ['node', 'resource', 'maintenance', 'site'],
-  'Configure individual resources:': ['configure', 'script', 'apply', 'diff', 'ra', 'cib'],
-  'Check and predict:': ['resilience', 'verify', 'simulate', 'rule'],
-  'Monitor:': ['console', 'metrics', 'alert'],
-  'Back up and migrate:': ['backup', 'restore', 'takeover', 'import'],
-  'Other commands:': [],
-};
-
-const firstSteps: readonly Option[] = [
-  ['systole cluster init', 'create a cluster'],
-  ['systole service add', 'make a service highly available'],
-  ['systole status', 'show what is wrong now'],
-  ['systole cluster health', 'run every check of the set-up'],
-];
-
 const interactiveOnly: readonly string[] = ['ls', 'cd', 'up', 'pwd', 'quit'];
 
 function levelSections(level: Level, path: readonly string[], columns: number | undefined): readonly string[] {
+  if (path.length === 0) return rootSections(level, columns);
   const commands = level.children.filter(isOffered).map(({ word, summary }) => [word, summary] as const);
-  if (path.length === 0) return rootSections(commands, columns);
   return [
     wrap(`${path.join(' ')}: ${level.summary}`, columns),
     definitionList('Commands:', commands, columns),
@@ -70,24 +51,23 @@ function levelSections(level: Level, path: readonly string[], columns: number | 
   ];
 }
 
-function rootSections(commands: readonly Option[], columns: number | undefined): readonly string[] {
-  const width = Math.max(...commands.map(([word]) => word.length));
-  const listed = new Set([...Object.values(tasks).flat(), ...interactiveOnly]);
-  const groups = Object.entries(tasks).map(([title, words]) => {
-    const rows =
-      words.length === 0
-        ? commands.filter(([word]) => !listed.has(word))
-        : words.flatMap((wanted) => commands.filter(([word]) => word === wanted));
-    return definitionList(
-      title,
-      rows.map(([word, summary]) => [word.padEnd(width), summary]),
+function rootSections(root: Level, columns: number | undefined): readonly string[] {
+  const width = Math.max(...taskGroups.flatMap(({ commands }) => commands.map((path) => path.length)));
+  const section = ({ title, commands }: TaskGroup): string =>
+    definitionList(
+      `${title}:`,
+      commands.map((path) => [path.padEnd(width), find(topOf(root), path.split(' ')).entry.summary]),
       columns,
     );
-  });
+  const words = root.children.filter(isOffered).map(({ word }) => word);
+  const further = furtherWords(words).filter((word) => !interactiveOnly.includes(word));
+  const list = (title: string, names: readonly string[]): string =>
+    `${title}:\n${wrap(`  ${names.join(', ')}`, columns, 2)}`;
   return [
     'usage: systole [OPTIONS] COMMAND …',
-    definitionList('Start here:', firstSteps, columns),
-    ...groups,
+    ...taskGroups.map(section),
+    list('Further commands, under "systole help WORD"', further),
+    list(pacemakerCommands.title, pacemakerCommands.commands),
     definitionList('Options:', optionHelp, columns),
     wrap(
       'Run "systole help COMMAND" for details. Run systole without a command to start the interactive shell, ' +
