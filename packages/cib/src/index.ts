@@ -176,7 +176,7 @@ export {
 } from './configuration/recovery-class.ts';
 export { type FastFailover, fastFailoverMinMs } from './configuration/fast-failover.ts';
 export * from './model/leases.ts';
-export { databaseAgents } from './configuration/database-agents.ts';
+export { type AgentTraits, defaultProvider, isBundled, publishesScore, traitsOf } from '@systole/ra/traits';
 export { isServiceManaged, serviceFlags } from './configuration/service-flags.ts';
 export { statesIn } from './configuration/agent-state.ts';
 export * from './configuration/floating-addresses.ts';
@@ -190,7 +190,7 @@ export { isUnmarkedAddressGroup } from './configuration/service-inference.ts';
 export * from './configuration/node-facts.ts';
 export * from './configuration/published-facts.ts';
 export * from './configuration/service-marks.ts';
-export { addressAgentTypes, attractionsOf } from './configuration/service-members.ts';
+export { attractionsOf } from './configuration/service-members.ts';
 export {
   type ConstraintMeaning,
   plainIds,

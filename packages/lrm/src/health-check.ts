@@ -6,9 +6,9 @@ import {
   describeProcessEnd,
   executionStatus,
   exitCode,
-  reasonIn,
-  formatAgentName,
   type HealthCheck,
+  reasonIn,
+  traitsOf,
 } from '@systole/ra';
 import type { Execute, StartedWith } from './contract.ts';
 import { hasSucceeded } from './record.ts';
@@ -17,8 +17,7 @@ import { isStart } from './started-with.ts';
 
 export const checkTarget = ({ meta }: Execute): string | undefined => meta[healthCheckMeta.target];
 
-/** Checks that report what an agent does not. They follow the monitors of a resource without a check, and never cause a recovery. */
-const reportingChecks: ReadonlyMap<string, string> = new Map([['ocf:linbit:drbd', 'check-drbd']]);
+/** For the `reportingCheck` of an agent, which follows the monitors of a resource without a check. */
 const reportingTimeoutMs = 10_000;
 
 export const checkTimeoutMs = ({ meta }: Execute): number =>
@@ -46,7 +45,7 @@ export function checkAfter(
   startedWith: StartedWith | undefined,
 ): HealthCheck | undefined {
   const configured = checkTarget(run);
-  const target = configured ?? reportingChecks.get(formatAgentName(run.agent));
+  const target = configured ?? traitsOf(run.agent).reportingCheck;
   if (target === undefined || !hasSucceeded(result, run.expectedExitCode)) return undefined;
   const activates = isStart(run) || (run.operation === 'promote' && startedWith?.isUnhealthy !== true);
   const waits = activates && configured !== undefined;

@@ -12,4 +12,5 @@ export * from './places.ts';
 export * from './resident.ts';
 export * from './result.ts';
 export * from './templates.ts';
+export * from './traits.ts';
 export * from './validation.ts';

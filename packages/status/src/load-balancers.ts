@@ -1,5 +1,5 @@
 /** Finds the load balancer resources in a configuration. */
-import { allPrimitives, type Configuration, type Primitive } from '@systole/cib';
+import { allPrimitives, type Configuration, type Primitive, traitsOf } from '@systole/cib';
 
 export const loadBalancersIn = ({ resources }: Configuration): readonly Primitive[] =>
-  allPrimitives(resources).filter(({ agent }) => agent?.provider === 'systole' && agent.type === 'ipvs');
+  allPrimitives(resources).filter(({ agent }) => traitsOf(agent).feature === 'load-balancer');

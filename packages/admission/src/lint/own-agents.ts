@@ -5,9 +5,11 @@
 import {
   type AttributeSet,
   type Configuration,
+  isBundled,
   type Resource,
   resourcesWithin,
   secretParameters,
+  traitsOf,
   withoutCredentials,
 } from '@systole/cib';
 import { formatAgentName, type Validation, type Verdict } from '@systole/ra';
@@ -59,7 +61,7 @@ const stoppedIn = ({ resources }: Configuration): readonly string[] =>
     .flatMap(resourcesWithin)
     .map(({ id }) => id);
 
-const isOwn = ({ agent }: Resolved): boolean => agent.class === 'ocf' && agent.provider === 'systole';
+const isOwn = ({ agent }: Resolved): boolean => isBundled(agent);
 
 function validationsOf({ agent, sets }: Resolved): readonly Validation[] {
   // References and secrets are resolved only on the node that runs the resource.
@@ -74,7 +76,7 @@ function validationsOf({ agent, sets }: Resolved): readonly Validation[] {
   return [[], ...ruled.map(entriesOf)].map((more) => {
     const parameters = Object.fromEntries([...common, ...more]);
     // A ruleset file belongs to each node, and a refusal must not quote a file that the caller may not read.
-    const hasFile = agent.type === 'ipvs' && (parameters['file'] ?? '') !== '';
+    const hasFile = traitsOf(agent).feature === 'load-balancer' && (parameters['file'] ?? '') !== '';
     return { agent, parameters: hasFile ? { ...parameters, file: '', rules: '-A -t 192.0.2.1:80' } : parameters };
   });
 }

@@ -1,5 +1,5 @@
 /** Finds the PostgreSQL pairs, and points those of earlier releases to automatic rejoin. */
-import { allPrimitives, type Configuration, fenceDevicesIn, unconditionalValues } from '@systole/cib';
+import { allPrimitives, type Configuration, fenceDevicesIn, traitsOf, unconditionalValues } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { type Finding, values } from './finding.ts';
 import { warning } from './violation.ts';
@@ -13,7 +13,7 @@ interface PostgresqlPair {
 
 export const postgresqlPairs = ({ resources }: Configuration): readonly PostgresqlPair[] =>
   allPrimitives(resources).flatMap(({ id, agent, parameters: sets }) => {
-    if (agent?.provider !== 'systole' || agent.type !== 'pgsql') return [];
+    if (traitsOf(agent).database?.kind !== 'postgresql') return [];
     const parameters = unconditionalValues(sets);
     return { id, nodes: parameters.get('node_list')?.trim().split(/\s+/) ?? [], parameters };
   });
@@ -41,7 +41,7 @@ export function manualRejoins({ resources }: Configuration): readonly Finding[] 
   const delayAdvice = delayed.map(({ id }) => sh`systole resource param ${id} delete pcmk_delay_base; `).join('');
   return allPrimitives(resources).flatMap(({ id, agent, parameters }) => {
     const isPair = values(parameters, 'node_list')?.trim().split(/\s+/).length === 2;
-    if (agent?.provider !== 'systole' || agent.type !== 'pgsql' || values(parameters, 'rep_mode') !== 'sync' || !isPair)
+    if (traitsOf(agent).database?.kind !== 'postgresql' || values(parameters, 'rep_mode') !== 'sync' || !isPair)
       return [];
     // Automatic rejoin requires PostgreSQL 14.
     if (/\/(?:9\.\d|1[0-3])\/bin\//.test(values(parameters, 'pgctl') ?? '')) return [];

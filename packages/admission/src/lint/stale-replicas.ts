@@ -1,5 +1,5 @@
 /** Warns about the database agent that can promote outdated data. */
-import { allPrimitives, type Configuration, templatesIn } from '@systole/cib';
+import { allPrimitives, type Configuration, templatesIn, traitsOf } from '@systole/cib';
 import { type Finding, isYes, values } from './finding.ts';
 import { warning } from './violation.ts';
 
@@ -7,7 +7,7 @@ export function staleRedisReplicas({ resources }: Configuration): readonly Findi
   const templates = templatesIn(resources);
   const clones = resources.filter((one) => one.kind === 'clone' && isYes(values(one.meta, 'promotable')));
   return allPrimitives(clones).flatMap(({ id, template = '', agent = templates.get(template)?.agent }) =>
-    agent?.provider === 'heartbeat' && agent.type === 'redis'
+    traitsOf(agent).promotesOutdatedData
       ? warning(
           ['redis.staleReplica', id],
           `${id} uses ocf:heartbeat:redis, which can promote a disconnected replica; the other servers then discard their newer data`,

@@ -1,5 +1,5 @@
 /** Lint checks for shared storage: a missing lock manager, and DRBD settings that can promote stale data. */
-import { type Element, parseTree, type Primitive } from '@systole/cib';
+import { type Element, parseTree, type Primitive, traitsOf } from '@systole/cib';
 import { clusterOptionsOf } from '@systole/language/model/cluster-options';
 import type { Item } from '@systole/language/model/items';
 import { type Finding, isYes, values } from './finding.ts';
@@ -10,13 +10,14 @@ const hazard = (reason: Reason, text: string, advice: string): Finding =>
 
 /** Returns the name of the DLM user that a primitive runs (lvmlockd, gfs2 or ocfs2), if any. */
 function lockUse({ agent, parameters }: Primitive): string | undefined {
-  if (agent?.type === 'lvmlockd') return agent.type;
-  if (agent?.type !== 'Filesystem' || values(parameters, 'options')?.includes('lock_nolock') === true) return undefined;
+  const { locks, storage } = traitsOf(agent);
+  if (locks === 'always') return agent?.type;
+  if (storage !== 'file-system' || values(parameters, 'options')?.includes('lock_nolock') === true) return undefined;
   return ['gfs2', 'ocfs2'].find((type) => type === values(parameters, 'fstype'));
 }
 
 export function sharedLocks(items: readonly Item[], primitives: readonly Primitive[]): readonly Finding[] {
-  const manager = primitives.find(({ agent }) => agent?.type === 'controld');
+  const manager = primitives.find(({ agent }) => traitsOf(agent).locks === 'manager');
   if (manager === undefined) return primitives.flatMap(withoutManager);
   const { id, parameters } = manager;
   const found: Finding[] = [];
@@ -74,7 +75,7 @@ export const lintDrbd = (
   settingsIn: (file: string | undefined) => DrbdSettings | undefined,
 ): readonly Finding[] =>
   primitives.flatMap(({ id, agent, parameters }) => {
-    const settings = agent?.type === 'drbd' ? settingsIn(values(parameters, 'drbdconf')) : undefined;
+    const settings = traitsOf(agent).storage === 'drbd-device' ? settingsIn(values(parameters, 'drbdconf')) : undefined;
     const options = settings && optionsOf(settings.xml, values(parameters, 'drbd_resource'));
     if (settings === undefined || options === undefined) return [];
     const found: Finding[] = [];

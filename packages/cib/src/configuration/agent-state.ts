@@ -1,14 +1,10 @@
 /** What is known about the state that a resource keeps, from its agent alone. */
+import { traitsOf } from '@systole/ra/traits';
 import type { Configuration } from '../model/configuration.ts';
 import type { AgentName, Primitive, Resource } from '../model/resources.ts';
 import { templatesIn } from './primitives.ts';
-import { addressAgentTypes } from './service-members.ts';
 
 const words = (text: string): ReadonlySet<string> => new Set(text.split(/\s+/u));
-
-const dataAgents =
-  words(`Filesystem LVM LVM-activate Raid1 mdraid ZFS drbd volume iSCSILogicalUnit iSCSITarget nfsserver exportfs
-  pgsql pgsqlms mysql mariadb galera redis oracle db2 SAPDatabase SAPHana slapd rabbitmq-cluster VirtualDomain Xen`);
 
 const dataUnits =
   /^(?:postgresql|mariadb|mysqld?|redis|valkey|mongod|slapd|rabbitmq|nfs-server|nfs-kernel-server|nfs-ganesha)(?:-server|-[\d.]+)?(?:@.*|\.service)?$/u;
@@ -16,22 +12,15 @@ const dataUnits =
 /** Any number of nodes can mount these without fencing. */
 const networkFileSystems = words('nfs nfs4 cifs smb3 smbfs glusterfs ceph cephfs tmpfs none');
 
-/** These manage only addresses, routes, checks, connections and the like. */
-const statelessAgents = addressAgentTypes.union(
-  words('IPsrcaddr Route SendArp check ping ethmonitor ipvs ipvs-sync notify dummy remote'),
-);
-
 /** `data`: a second copy can corrupt it. `none`: a second copy is harmless. */
 type State = 'data' | 'none' | 'unknown';
 
 function stateOfAgent(agent: AgentName, fileSystem: string, isCloned: boolean): State {
   if (agent.class === 'stonith') return 'none';
+  const { runsProgram, storage, state = 'unknown' } = traitsOf(agent);
   // Each instance of a cloned program has its own data, as a local cache does.
-  const isProgram =
-    agent.class !== 'ocf' || (agent.provider === 'systole' && /^(?:command|compose|job)$/u.test(agent.type));
-  if (isProgram) return isCloned ? 'none' : dataUnits.test(agent.type) ? 'data' : 'unknown';
-  if (agent.type === 'Filesystem' && networkFileSystems.has(fileSystem)) return 'none';
-  return dataAgents.has(agent.type) ? 'data' : statelessAgents.has(agent.type) ? 'none' : 'unknown';
+  if (agent.class !== 'ocf' || runsProgram) return isCloned ? 'none' : dataUnits.test(agent.type) ? 'data' : 'unknown';
+  return storage === 'file-system' && networkFileSystems.has(fileSystem) ? 'none' : state;
 }
 
 /** Returns a function that gives the state of a primitive, which is `top` or lies within it. */

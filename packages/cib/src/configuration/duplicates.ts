@@ -2,6 +2,7 @@
  * Resolves `allow-duplicates`, which declares that a second copy of a resource does no harm. The recovery class must not
  * depend on the time or the node, so sets with rules are ignored.
  */
+import { traitsOf } from '@systole/ra/traits';
 import type { AttributeSet } from '../model/attributes.ts';
 import type { Configuration } from '../model/configuration.ts';
 import type { AgentName, Resource } from '../model/resources.ts';
@@ -18,18 +19,11 @@ export type Allowance = { readonly type: 'allow-duplicates'; readonly from: stri
 
 const fromDefaults = 'rsc_defaults';
 
-const agentId = (agent: AgentName | undefined): string => `${agent?.provider}:${agent?.type}`;
-
-/** These agents only publish a condition of their node in an attribute. */
-const ownCheck = 'systole:check';
-const foreignChecks: ReadonlySet<string> = new Set(['pacemaker:ping', 'heartbeat:ethmonitor']);
-
-export const isNodeCheckAgent = (agent: AgentName | undefined): boolean =>
-  agentId(agent) === ownCheck || foreignChecks.has(agentId(agent));
+export const isNodeCheckAgent = (agent: AgentName | undefined): boolean => traitsOf(agent).isNodeCheck === true;
 
 /** keepalived's notify scripts only follow an address, so their roles protect no data. */
 export const hasOnlyNotifyAgents = (resource: Resource): boolean =>
-  allPrimitives([resource]).every(({ agent }) => agentId(agent) === 'systole:notify');
+  allPrimitives([resource]).every(({ agent }) => traitsOf(agent).feature === 'notify');
 
 /** An explicit value: the allowance, or false. */
 type Setting = Allowance | false | undefined;
@@ -79,6 +73,6 @@ export function allowancesIn(configuration: Configuration): ReadonlyMap<string, 
   };
 
   // A configuration that does not use `allow-duplicates` is planned as Pacemaker plans it.
-  const found = resolve((agent) => agentId(agent) === ownCheck);
+  const found = resolve((agent) => traitsOf(agent).feature === 'node-check');
   return found.values().some(({ type }) => type === name) ? resolve(isNodeCheckAgent) : found;
 }

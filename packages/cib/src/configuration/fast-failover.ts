@@ -1,4 +1,5 @@
 /** Which services ask for a fast failover, and whether the configuration allows it. Decision 31 describes the protocol. */
+import { traitsOf } from '@systole/ra/traits';
 import type { Configuration } from '../model/configuration.ts';
 import type { Primitive, Resource } from '../model/resources.ts';
 import { clusterOption, metaAttribute, unconditionalValues } from '../options/read.ts';
@@ -23,7 +24,7 @@ function fastFailoverDelay({ meta }: Resource): number | undefined {
 
 /** Whether the agent has the action `kill`. */
 const canBeKilled = ({ agent }: Primitive): boolean =>
-  agent?.class === 'systemd' || (agent?.provider === 'systole' && ['vip', 'command', 'compose'].includes(agent.type));
+  agent?.class === 'systemd' || traitsOf(agent).canBeKilled === true;
 
 function ownObstacle(configuration: Configuration, { name, tops, volume }: ServiceParts): string | undefined {
   if (volume === undefined || volume.clone === name) return `${name} is not a service on a replicated volume`;

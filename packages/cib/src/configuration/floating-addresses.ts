@@ -2,14 +2,14 @@
  * What the cluster knows about `ocf:systole:vip`. Each member tracks the interfaces that an address would use there, and
  * publishes a problem in a transient attribute. Unlike a failure, a problem is not counted, and it clears by itself.
  */
+import { traitsOf } from '@systole/ra/traits';
 import type { Configuration } from '../model/configuration.ts';
 import { resourceIdOf } from '../model/instance-name.ts';
 import type { AgentName } from '../model/resources.ts';
 import { allPrimitives } from './primitives.ts';
 import { mustRunOnce, recoveryClass } from './recovery-class.ts';
 
-export const isAddressAgent = (agent: AgentName | undefined): boolean =>
-  agent?.type === 'vip' && agent.provider === 'systole' && agent.class.toLowerCase() === 'ocf';
+export const isAddressAgent = (agent: AgentName | undefined): boolean => traitsOf(agent).feature === 'address';
 
 /** Whether two copies of the resource cannot have corrupted anything: it stores no data, or allows duplicates. */
 export function isHarmlessTwice(configuration: Configuration, id: string): boolean {

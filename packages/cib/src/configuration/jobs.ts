@@ -1,5 +1,6 @@
 /** The scheduled jobs of a configuration, and their records in the status. */
 import { defined } from '@systole/kernel';
+import { traitsOf } from '@systole/ra/traits';
 import type { Cib } from '../model/cib.ts';
 import type { Configuration } from '../model/configuration.ts';
 import type { AgentName } from '../model/resources.ts';
@@ -23,7 +24,7 @@ export interface Job {
   readonly parameters: ReadonlyMap<string, string>;
 }
 
-export const isJobAgent = ({ provider, type }: AgentName): boolean => provider === 'systole' && type === 'job';
+export const isJobAgent = (agent: AgentName): boolean => traitsOf(agent).feature === 'job';
 
 const isTimer = (agent: AgentName): boolean => agent.class === 'systemd' && agent.type.endsWith('.timer');
 

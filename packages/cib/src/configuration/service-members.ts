@@ -1,5 +1,6 @@
 /** Decides to which service each top-level resource belongs. */
 import { invariant } from '@systole/kernel';
+import { traitsOf } from '@systole/ra/traits';
 import type { Configuration } from '../model/configuration.ts';
 import type { Colocation } from '../model/constraints.ts';
 import { type Resource, resourcesWithin } from '../model/resources.ts';
@@ -8,11 +9,8 @@ import { isInferredPart } from './service-inference.ts';
 import { serviceMarkOf, type ServiceRole } from './service-marks.ts';
 import { volumeOf } from './volumes.ts';
 
-/** The types of the OCF agents that manage a floating IP address. */
-export const addressAgentTypes: ReadonlySet<string> = new Set(['vip', 'IPaddr', 'IPaddr2', 'IPv6addr']);
-
 export const isAddress = (resource: Resource): boolean =>
-  resource.kind === 'primitive' && addressAgentTypes.has(resource.agent?.type ?? '');
+  resource.kind === 'primitive' && traitsOf(resource.agent).isAddress === true;
 
 /** An address, or a group that keeps several addresses on one node. */
 const hasOnlyAddresses = (resource: Resource): boolean =>

@@ -1,10 +1,10 @@
 /** What the resources that the `service` commands and the setup of a database have created are to their services, in the operator's terms. */
 import { defined, sh } from '@systole/kernel';
+import { traitsOf } from '@systole/ra/traits';
 import type { Configuration } from '../model/configuration.ts';
 import { type Primitive, type Resource, resourcesWithin } from '../model/resources.ts';
 import { unconditionalValues } from '../options/read.ts';
 import { constraintPurpose } from './constraint-purpose.ts';
-import { databaseAgents } from './database-agents.ts';
 import { namedResources } from './named-resources.ts';
 import { allPrimitives } from './primitives.ts';
 import {
@@ -81,8 +81,7 @@ function partsOf(
   ];
   const own = servers.flatMap((id) => primitives.get(id) ?? []);
   // The IDs of a database without service marks were written by the operator, and stay.
-  const { provider, type } = (isMarked && own.length === 1 ? own[0]?.agent : undefined) ?? {};
-  const database = databaseAgents.get(`ocf:${provider}:${type}`);
+  const database = isMarked && own.length === 1 ? traitsOf(own[0]?.agent).database?.title : undefined;
   // A setup without `--name` may call the server after its agent, and the address `address`.
   const programs = own.flatMap((primitive) => {
     const { id } = primitive;
@@ -91,7 +90,7 @@ function partsOf(
       isGenerated(id, 'server') ||
       isGenerated(id, 'containers') ||
       (isMarked && id === service) ||
-      (database !== undefined && id === type);
+      (database !== undefined && id === primitive.agent?.type);
     return isNamed && (isMarked || program.kind !== 'agent') ? { id, ...program } : [];
   });
   const isOwnAddress = (id: string): boolean => isGenerated(id, 'ip') || (database !== undefined && id === 'address');
@@ -116,10 +115,11 @@ function programOf({ agent, parameters }: Primitive): {
   readonly kind: 'unit' | 'command' | 'agent';
   readonly name: string | undefined;
 } {
-  const { class: kind, provider, type = '' } = agent ?? {};
+  const { class: kind, type = '' } = agent ?? {};
+  const { feature } = traitsOf(agent);
   if (kind === 'systemd' || kind === 'service') return { kind: 'unit', name: type.replace(/\.service$/, '') };
-  if (provider === 'systole' && type === 'compose') return { kind: 'command', name: 'Compose project' };
-  if (provider !== 'systole' || type !== 'command') return { kind: 'agent', name: type };
+  if (feature === 'compose') return { kind: 'command', name: 'Compose project' };
+  if (feature !== 'command') return { kind: 'agent', name: type };
   const command = unconditionalValues(parameters).get('command') ?? '';
   return { kind: 'command', name: /^(?:[\w.+-]*\/)*([\w.+-]+)(?:\s|$)/.exec(command)?.[1] };
 }

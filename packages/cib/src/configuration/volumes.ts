@@ -1,5 +1,6 @@
 /** Replicated volumes: the parameters of `ocf:systole:volume`, and the record of which node has the only current copy. */
 import { defined } from '@systole/kernel';
+import { traitsOf } from '@systole/ra/traits';
 import { parseBoolean } from '../model/boolean.ts';
 import type { Configuration } from '../model/configuration.ts';
 import type { Location } from '../model/constraints.ts';
@@ -43,12 +44,8 @@ export interface Volume extends VolumeSettings {
   readonly primitive: string;
 }
 
-export const volumeAgent = { class: 'ocf', provider: 'systole', type: 'volume' } as const;
-
 export const isVolumePrimitive = (resource: Resource): boolean =>
-  resource.kind === 'primitive' &&
-  resource.agent?.provider === volumeAgent.provider &&
-  resource.agent.type === volumeAgent.type;
+  resource.kind === 'primitive' && traitsOf(resource.agent).feature === 'volume';
 
 /** Where the primary mounts the file system. The data of `/var/lib/wiki` is in its subdirectory `var/lib/wiki`. */
 export const volumeRoot = (name: string): string => `/run/systole-volumes/${name}`;

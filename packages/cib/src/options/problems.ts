@@ -1,4 +1,5 @@
 /** Lists every option value of a configuration that is invalid, misspelt or without effect. */
+import { traitsOf } from '@systole/ra/traits';
 import { maskValue } from '../secret-values/values.ts';
 import { type Diagnostic, nearest } from '@systole/kernel';
 import type { AttributeSet } from '../model/attributes.ts';
@@ -89,7 +90,7 @@ function checkResource(
   if (isFenceAgent(resource) || (resource.kind === 'primitive' && fenceTemplates.has(resource.template ?? ''))) {
     const entries = entriesOf(resource.parameters, known).filter(([name]) => /^pcmk[_-]/i.test(name));
     problems.push(...checkEntries(fenceParameters, entries, owner));
-  } else if (resource.agent?.provider === 'pacemaker' && resource.agent.type === 'remote') {
+  } else if (traitsOf(resource.agent).isRemoteConnection) {
     problems.push(...checkEntries(connectionParameters, entriesOf(resource.parameters, known), owner));
   }
   problems.push(...checkUtilization(entriesOf(resource.utilization, known), owner));

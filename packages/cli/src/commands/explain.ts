@@ -7,8 +7,8 @@ import { type Decision, schedule } from '@systole/pe';
 import { noSuch } from '@systole/language/text/suggest';
 import { explainResource, renderExplanation } from '@systole/diagnostics/decision/explain';
 import { explainNode } from '@systole/diagnostics/decision/explain-node';
-import { lockingAgents, lockWaits } from '@systole/diagnostics/findings/lock-waits';
-import { configuredNames, policyInput } from '@systole/cib';
+import { lockWaits } from '@systole/diagnostics/findings/lock-waits';
+import { configuredNames, policyInput, traitsOf } from '@systole/cib';
 import { table } from '../render/table.ts';
 import { timeArgument } from '../shell/arguments.ts';
 import { liveCib } from '../shell/change.ts';
@@ -62,7 +62,7 @@ async function withLockWaits(
 ): Promise<readonly InstanceAnswer[]> {
   const locking = new Set(
     clusterState.instances.flatMap((one) =>
-      one.kind === 'primitive' && lockingAgents.includes(one.agent.type) ? [one.id] : [],
+      one.kind === 'primitive' && traitsOf(one.agent).locks !== undefined ? [one.id] : [],
     ),
   );
   const isLive = xml === undefined && transition === undefined && at === undefined;

@@ -3,6 +3,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type AgentMetadata, metadataTimeoutMs } from '@systole/admission/lint/parameters';
+import { defaultProvider } from '@systole/cib';
 import { type LaunchProblem, SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/text/suggest';
 import {
@@ -52,8 +53,8 @@ export function agentNamed(text: string): AgentName {
   const ofType = (type: string, wanted: string): AgentName => {
     const found = installedAgents().filter((agent) => agent.type === type && agent.class === wanted);
     return (
-      found.find((agent) => agent.provider === 'heartbeat') ??
-      found[0] ?? { class: wanted, provider: 'heartbeat', type }
+      found.find((agent) => agent.provider === defaultProvider) ??
+      found[0] ?? { class: wanted, provider: defaultProvider, type }
     );
   };
   if (parts.length === 2) return first === 'ocf' ? ofType(second, 'ocf') : { class: first, type: second };

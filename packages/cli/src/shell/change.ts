@@ -1,7 +1,6 @@
 /** Changes to the live configuration: edits a draft, previews or confirms the effect, and commits it atomically. */
 import type { Override } from '@systole/api';
 import {
-  addressAgentTypes,
   allPrimitives,
   type Cib,
   type Configuration,
@@ -10,6 +9,7 @@ import {
   type Json,
   maskCommandLine,
   type ServiceOrigin,
+  traitsOf,
   unconditionalValues,
   withQuorum,
 } from '@systole/cib';
@@ -198,7 +198,7 @@ async function checkAddresses(
   const [old, next] = [before.configuration, after.configuration];
   const parametersOf = ({ resources }: Configuration): Json =>
     allPrimitives(resources)
-      .filter(({ agent }) => addressAgentTypes.has(agent?.type ?? ''))
+      .filter(({ agent }) => traitsOf(agent).isAddress)
       .map(({ id, parameters }) => [id, Object.fromEntries(unconditionalValues(parameters))]);
   if (context.copy !== undefined || isEqual(parametersOf(old), parametersOf(next))) return;
   const { checkChangedAddresses } = await import('./changed-addresses.ts');

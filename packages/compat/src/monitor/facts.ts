@@ -1,6 +1,6 @@
 /** The data that `crm_mon` prints in every format. */
 import type { FencingRow } from '@systole/api';
-import { type AgentName, pacemakerFeatureSet } from '@systole/cib';
+import { type AgentName, pacemakerFeatureSet, traitsOf } from '@systole/cib';
 import {
   type ClusterState,
   type Instance,
@@ -207,12 +207,10 @@ export const shownAttributes = (
     }))
     .filter(({ attributes }) => attributes.length > 0);
 
-const pingAgents: ReadonlySet<string> = new Set(['ping', 'pingd']);
-
 /** A `ping` resource sets its attribute to the number of hosts that respond, times its multiplier. */
 function expectedOf(state: ClusterState, node: Node, attribute: string): number | undefined {
   const writer = node.running
-    .filter(({ agent }) => pingAgents.has(agent.type))
+    .filter(({ agent }) => traitsOf(agent).isPing)
     .map((instance) => parametersOn(state, instance, node))
     .find((parameters) => (parameters.get('name') ?? 'pingd') === attribute);
   if (writer === undefined) return undefined;

@@ -1,5 +1,5 @@
 /** The configured node checks (`ocf:systole:check`), and which node holds the role that a role check tests. */
-import { type Cib, metaAttribute } from '@systole/cib';
+import { type Cib, metaAttribute, traitsOf } from '@systole/cib';
 import { type ClusterState, parametersOn } from '@systole/pe';
 
 export interface NodeCheck {
@@ -15,7 +15,7 @@ export function nodeChecks(state: ClusterState): readonly NodeCheck[] {
   for (const instance of state.instances) {
     if (instance.kind !== 'primitive' || instance.isRemoved || checks.has(instance.configId)) continue;
     const { agent, configId: resource, meta } = instance;
-    if (agent.provider !== 'systole' || agent.type !== 'check') continue;
+    if (traitsOf(agent).feature !== 'node-check') continue;
     const attribute = parametersOn(state, instance, undefined).get('attribute') ?? resource;
     const [holder, ...others] = state.nodes.filter((node) => node.isOnline && node.attributes.get(attribute) === '1');
     const hasHolder = metaAttribute(meta, 'role-check') && holder !== undefined && others.length === 0;

@@ -1,6 +1,6 @@
 /** Reports the data that a database agent has kept instead of overwriting it. Its node attribute is `BYTES:PATH[:PATH...]`. */
 import type { StatusFinding } from '@systole/api';
-import { allPrimitives, type Cib, unconditionalValues } from '@systole/cib';
+import { allPrimitives, type Cib, traitsOf, unconditionalValues } from '@systole/cib';
 import { printable, sh } from '@systole/kernel';
 
 /** @param advice Precedes the command that deletes the data. */
@@ -28,12 +28,12 @@ export function keptDataFindings(
 
 export const databaseFindings = ({ configuration, status }: Cib): readonly StatusFinding[] =>
   allPrimitives(configuration.resources)
-    .filter(({ agent }) => agent?.provider === 'systole' && (agent.type === 'redis' || agent.type === 'mariadb'))
+    .filter(({ agent }) => traitsOf(agent).usesReplicationCore)
     .flatMap(({ id: resource, agent }) =>
       status.nodes.flatMap(({ id, name: node = id, transientAttributes }) => {
         const attribute = unconditionalValues(transientAttributes).get(`${resource}-kept`);
         return keptDataFindings(
-          agent?.type === 'redis' ? 'redis.keptData' : 'mariadb.keptData',
+          traitsOf(agent).database?.kind === 'redis' ? 'redis.keptData' : 'mariadb.keptData',
           { resource, node },
           attribute,
           'if you do not need the data',

@@ -8,9 +8,6 @@ import { formatSpan } from '../text/time.ts';
 /** Shorter waits are a normal part of a membership change. */
 const shortMs = 1000;
 
-/** Agents of resources that use DLM locks. */
-export const lockingAgents: readonly string[] = ['controld', 'lvmlockd', 'LVM-activate', 'Filesystem'];
-
 export const lockWaits = ({
   lockspaces = [],
   nodes,

@@ -1,6 +1,6 @@
 /** Reports the tables that do not meet the setup's requirements. MariaDB's primary lists them in its node attribute `NAME-weak-tables`. */
 import type { StatusFinding } from '@systole/api';
-import { allPrimitives, type Cib, configuredNames, unconditionalValues } from '@systole/cib';
+import { allPrimitives, type Cib, configuredNames, traitsOf, unconditionalValues } from '@systole/cib';
 import { printable } from '@systole/kernel';
 
 /** The setup's checks give the same advice. */
@@ -52,7 +52,7 @@ function findingsOf(resource: string, service: string, attribute: string): reado
 
 export const mariadbFindings = ({ configuration, status }: Cib): readonly StatusFinding[] =>
   allPrimitives(configuration.resources)
-    .filter(({ agent }) => agent?.provider === 'systole' && agent.type === 'mariadb')
+    .filter(({ agent }) => traitsOf(agent).database?.kind === 'mariadb')
     .flatMap(({ id }) => {
       // During a switchover, two nodes may have the attribute.
       const [attribute] = status.nodes.flatMap(

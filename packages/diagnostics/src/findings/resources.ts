@@ -2,7 +2,7 @@
 import type { FailureRow, ResourceRow, StatusReport, StatusFinding } from '@systole/api';
 import { namesIn, type ResourceNames } from '@systole/api/resource-names';
 import { isFenceDevice } from '@systole/api/resource-rows';
-import { commandFor, resourceIdOf } from '@systole/cib';
+import { commandFor, resourceIdOf, traitsOf } from '@systole/cib';
 import { listed, sh, unavailableCause } from '@systole/kernel';
 import { cleanUp, commandOf, endResourceMaintenance, manage, removeConstraint } from '@systole/language/edits/remedies';
 import { isKnownToRun, servicesOf } from '@systole/pe/services';
@@ -151,7 +151,7 @@ const sinceOf = (failure: FailureRow | undefined): Pick<StatusFinding, 'since'> 
 export function logCommand(resource: string, { agent = '', partOf }: Pick<ResourceRow, 'agent' | 'partOf'>): string {
   if (partOf?.kind === 'program') return sh`systole service logs ${partOf.service}`;
   if (partOf !== undefined) return sh`systole history service ${partOf.service}`;
-  return /^(?:systemd:|service:|lsb:|ocf:systole:command$)/.test(agent)
+  return /^(?:systemd|service|lsb):/.test(agent) || traitsOf(agent).feature === 'command'
     ? sh`systole resource logs ${resource}`
     : sh`systole history resource ${resource}`;
 }

@@ -3,33 +3,17 @@ import {
   allPrimitives,
   type Cib,
   healthCheckMeta,
+  isJobAgent,
   jobsOf,
   metaAttribute,
   policyInput,
   recoveryOf,
   templatesIn,
+  traitsOf,
 } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import { isIgnoredOn, isPrimitive, operationTimeoutMs, readClusterState, topOf } from '@systole/pe';
 import { type AgentName, unitName, unitOfScript } from '@systole/ra';
-
-/** The units with which distributions start the same server as these OCF agents. */
-const unitsOfAgent: ReadonlyMap<string, readonly string[]> = new Map(
-  Object.entries({
-    apache: ['apache2', 'httpd'],
-    galera: ['mariadb', 'mysql', 'mysqld'],
-    haproxy: ['haproxy'],
-    mariadb: ['mariadb'],
-    mysql: ['mariadb', 'mysql', 'mysqld'],
-    named: ['named'],
-    nfsserver: ['nfs-server'],
-    nginx: ['nginx'],
-    pgsql: ['postgresql'],
-    pgsqlms: ['postgresql'],
-    postfix: ['postfix'],
-    redis: ['redis', 'redis-server'],
-  }),
-);
 
 export interface UnitService {
   readonly id: string;
@@ -67,14 +51,13 @@ export const ownUnit = ({ class: kind, type }: AgentName): string | undefined =>
 export function unitsOf(agent: AgentName): readonly string[] {
   const own = ownUnit(agent);
   if (own !== undefined) return [own];
-  return agent.class === 'ocf' ? (unitsOfAgent.get(agent.type) ?? []).map(unitName) : [];
+  return (traitsOf(agent).units ?? []).map(unitName);
 }
 
 /** The runs of a job are commands too. */
-export const isCommandAgent = ({ provider, type }: AgentName): boolean =>
-  provider === 'systole' && (type === 'command' || type === 'job');
+export const isCommandAgent = (agent: AgentName): boolean => traitsOf(agent).feature === 'command' || isJobAgent(agent);
 
-export const isComposeAgent = ({ provider, type }: AgentName): boolean => provider === 'systole' && type === 'compose';
+export const isComposeAgent = (agent: AgentName): boolean => traitsOf(agent).feature === 'compose';
 
 const isRelevant = (agent: AgentName | undefined): boolean =>
   agent !== undefined && (unitsOf(agent).length > 0 || isComposeAgent(agent));

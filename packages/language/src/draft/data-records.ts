@@ -3,7 +3,6 @@
  * does not change, so only the `service` commands may drop or alter it. It follows a resource that is renamed, or removed and created again.
  */
 import {
-  addressAgentTypes,
   allPrimitives,
   type Configuration,
   type DataRecord,
@@ -11,6 +10,7 @@ import {
   type Primitive,
   type Resource,
   resourcesWithin,
+  traitsOf,
   unconditionalValues,
   unfinishedOnceMetaName,
   unfinishedOnceOf,
@@ -54,7 +54,7 @@ export function lostRecords(
     allPrimitives([top]).flatMap((primitive) => {
       const { id } = primitive;
       const [record, given] = [current.get(id) ?? renamed.get(id) ?? removed.get(id), records.get(id)];
-      if (record === undefined || addressAgentTypes.has(primitive.agent?.type ?? '')) return [];
+      if (record === undefined || traitsOf(primitive.agent).isAddress) return [];
       const { node, mounts } = record;
       const isRemoved = removed.has(id);
       // The data of a removed service leaves with its node, and each instance of a new clone has its own.

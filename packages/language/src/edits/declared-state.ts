@@ -15,6 +15,7 @@ import {
   namedResources,
   type Pair,
   pendingOperations,
+  traitsOf,
   withoutOperations,
 } from '@systole/cib';
 import { Draft } from '../draft/draft.ts';
@@ -122,7 +123,7 @@ function isStateOf(item: Item, field: ValueField, name: string, value: string): 
   if (field === 'attributes') return item.kind === 'node' && (name === 'standby' || name === 'maintenance');
   // `resource secret` stores the value on the nodes, and leaves this placeholder.
   if (field === 'parameters') return value === 'lrm://';
-  const isMachine = item.kind === 'primitive' && ['VirtualDomain', 'Xen'].includes(item.value.agent?.type ?? '');
+  const isMachine = item.kind === 'primitive' && traitsOf(item.value.agent).isMachine === true;
   return isMachine && measuredUtilization.has(name);
 }
 

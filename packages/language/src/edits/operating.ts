@@ -3,7 +3,7 @@
  * change a resource's definition can run programs as root on all nodes, so the console is limited to such changes
  * unless it has the `configure` permission.
  */
-import { type AttributeSet, type Configuration, isTemporary, restartRequestName } from '@systole/cib';
+import { type AttributeSet, type Configuration, isTemporary, restartRequestName, traitsOf } from '@systole/cib';
 import { fromConfiguration, type Item, keyOf } from '../model/items.ts';
 import { mapSets, type SetKind } from '../model/walk.ts';
 
@@ -19,8 +19,7 @@ const free: Readonly<Partial<Record<SetKind, readonly string[]>>> = {
  */
 const isDrainList = ({ kind, value: resource }: Item, { name, value = '' }: AttributeSet['pairs'][number]): boolean =>
   kind === 'primitive' &&
-  resource.agent?.provider === 'systole' &&
-  resource.agent.type === 'ipvs' &&
+  traitsOf(resource.agent).feature === 'load-balancer' &&
   name === 'drain' &&
   /^[\da-f.:[\] ,]*$/i.test(value);
 

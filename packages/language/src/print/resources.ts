@@ -1,11 +1,11 @@
 /** Prints nodes and resources as statements. */
-import type { AgentName, Operation } from '@systole/cib';
+import { type AgentName, defaultProvider, type Operation } from '@systole/cib';
 import type { BundleItem, ItemOf } from '../model/items.ts';
 import { descriptionLine, setLines, words, type Referenced } from './sets.ts';
 import { pairText, quote } from '../text/quote.ts';
 
 const agentText = (agent: AgentName): string =>
-  agent.class === 'ocf' && agent.provider === 'heartbeat'
+  agent.class === 'ocf' && agent.provider === defaultProvider
     ? agent.type
     : [agent.class, agent.provider, agent.type].filter((part) => part !== undefined).join(':');
 

@@ -1,6 +1,6 @@
 /** Finds where the services that run on this machine keep their data. It works in the background, because storage can hang. */
 import process from 'node:process';
-import type { Configuration, ResourceHistory } from '@systole/cib';
+import { type Configuration, type ResourceHistory, traitsOf } from '@systole/cib';
 import { isCommandAgent, isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
 import { resourcesUnit } from '@systole/kernel';
 import { type AgentPlaces, exitCode } from '@systole/ra';
@@ -115,7 +115,7 @@ export class DataWatch {
     }
     const managed: string[] = [];
     for (const { agent, parameters } of all)
-      if (agent.type === 'Filesystem') managed.push(await resolved(parameters.get('directory') ?? ''));
+      if (traitsOf(agent).storage === 'file-system') managed.push(await resolved(parameters.get('directory') ?? ''));
     const [processesOf, atBoot] = [await this.#processFinder(), await readBootMounts()];
     for (const { service, run } of runs) {
       try {

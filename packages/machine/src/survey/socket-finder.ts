@@ -3,7 +3,7 @@
  * so that is repeated only when the kernel's list of listening sockets has changed.
  */
 import { open } from 'node:fs/promises';
-import { type Cib, type Configuration, type ServiceSocket, servicesOfConfiguration } from '@systole/cib';
+import { type Cib, type Configuration, type ServiceSocket, servicesOfConfiguration, traitsOf } from '@systole/cib';
 import { isCommandAgent, isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
 import { type Units, withTriggered } from '@systole/diagnostics/findings/unit-facts';
 import { ignoreCodes, resourcesUnit } from '@systole/kernel';
@@ -134,7 +134,7 @@ export class SocketFinder {
     const { configuration } = this.#parts.cib();
     const { servers = [] } = servicesOfConfiguration(configuration).find((one) => one.name === name) ?? {};
     const configured = configuredServices(configuration).filter(({ id }) => servers.includes(id));
-    const programs = configured.filter(({ agent }) => agent.type !== 'Filesystem');
+    const programs = configured.filter(({ agent }) => traitsOf(agent).storage !== 'file-system');
     if (programs.length === 0 || configured.length < servers.length) return undefined;
     const owners = new Set<number>();
     for (const program of programs) {

@@ -5,8 +5,8 @@ import {
   isRemoteAgent,
   type ResourceHistory,
   templatesIn,
+  traitsOf,
   unconditionalValues,
-  volumeAgent,
 } from '@systole/cib';
 import { type AgentName, formatAgentName } from '@systole/ra';
 
@@ -42,9 +42,9 @@ export function configuredServices({ resources }: Configuration): readonly Confi
 /** The directories on which these services mount storage that only one node has at a time. They have no trailing slash. */
 export const mountedDirectories = (services: readonly ConfiguredService[]): readonly string[] =>
   services.flatMap(({ agent, parameters }) => {
-    if (agent.type === 'Filesystem') return parameters.get('directory')?.replace(/\/+$/, '') ?? [];
-    const isVolume = agent.provider === volumeAgent.provider && agent.type === volumeAgent.type;
-    return isVolume ? (parameters.get('directories')?.split(':') ?? []) : [];
+    const { storage, feature } = traitsOf(agent);
+    if (storage === 'file-system') return parameters.get('directory')?.replace(/\/+$/, '') ?? [];
+    return feature === 'volume' ? (parameters.get('directories')?.split(':') ?? []) : [];
   });
 
 /** The latest probe, start, stop or other operation that does not recur. */

@@ -3,7 +3,6 @@ import {
   allPrimitives,
   type Cib,
   type Configuration,
-  databaseAgents,
   declaresHotStandby,
   failsClients,
   healthOf,
@@ -21,6 +20,7 @@ import {
   type ServiceParts,
   servicesOfConfiguration,
   servicesUnderTest,
+  traitsOf,
   unconditionalValues,
 } from '@systole/cib';
 import { isPending, lastFailureId, newestOf } from '@systole/crm';
@@ -45,29 +45,13 @@ export interface ProbedService {
   readonly ports: readonly { readonly port: number; readonly check?: string }[];
 }
 
-/** Database servers overwrite the environment by which their processes would be identified, and with them their sockets. */
-const agentPorts: ReadonlyMap<string, readonly [parameter: string, port?: number]> = new Map<string, [string, number?]>(
-  [
-    ['mariadb', ['port']],
-    ['pgsql', ['pgport', 5432]],
-    ['pgsqlms', ['pgport', 5432]],
-    ['redis', ['port', 6379]],
-  ],
-);
-
 function agentPort({ agent, parameters }: Primitive): number | undefined {
-  const known = agent?.class === 'ocf' ? agentPorts.get(agent.type) : undefined;
-  const port = known && Number(unconditionalValues(parameters).get(known[0]) ?? known[1]);
+  const known = traitsOf(agent).port;
+  const port = known && Number(unconditionalValues(parameters).get(known.parameter) ?? known.usual);
   return port !== undefined && Number.isInteger(port) && port > 0 && port < 65_536 ? port : undefined;
 }
 
-/** Storage, lock managers and node checks, which no client reaches through a floating address. */
-const clientlessAgents: ReadonlySet<string> = new Set(
-  'check controld drbd ethmonitor Filesystem LVM LVM-activate lvmlockd ping pingd ZFS'.split(' '),
-);
-
-const mayServeClients = ({ agent }: Primitive): boolean =>
-  agent?.class !== 'stonith' && !(agent?.class === 'ocf' && clientlessAgents.has(agent.type));
+const mayServeClients = ({ agent }: Primitive): boolean => agent?.class !== 'stonith' && !traitsOf(agent).hasNoClients;
 
 /** The resources that are colocated with a service that may have clients, but has no address of its own. */
 function companionsIn(
@@ -144,8 +128,7 @@ export function probedServices(
   });
 }
 
-const isDatabase = ({ agent }: Primitive): boolean =>
-  databaseAgents.has(`${agent?.class}:${agent?.provider}:${agent?.type}`);
+const isDatabase = ({ agent }: Primitive): boolean => traitsOf(agent).database !== undefined;
 
 const isClone = ({ kind }: Resource): boolean => kind === 'clone';
 

@@ -1,21 +1,21 @@
 /** Connects a `ServiceProbe` for each service to the cluster's state, and publishes its reports and verdicts when they change. */
 import {
-  addressAgentTypes,
   allPrimitives,
   type Cib,
   type Configuration,
   describeUnreachable,
   factUpdate,
+  isStale,
   nodeFacts,
   type NodeState,
+  parseReplication,
   type Reachability,
   type ReachabilityVerdict,
   readFact,
+  replicationAttribute,
   resourceIdOf,
   statedFor,
-  isStale,
-  parseReplication,
-  replicationAttribute,
+  traitsOf,
 } from '@systole/cib';
 import { type Controller, isInMaintenance, nodeState, transientAttributes } from '@systole/crm';
 import type { ProbeInput, ServiceReloaded } from '../probes/contract.ts';
@@ -235,9 +235,7 @@ const withAddresses = new WeakMap<Configuration['resources'], boolean>();
 
 /** A cluster without floating addresses is never woken for the probes. */
 function hasAddresses({ resources }: Configuration): boolean {
-  const found =
-    withAddresses.get(resources) ??
-    allPrimitives(resources).some(({ agent }) => addressAgentTypes.has(agent?.type ?? ''));
+  const found = withAddresses.get(resources) ?? allPrimitives(resources).some(({ agent }) => traitsOf(agent).isAddress);
   withAddresses.set(resources, found);
   return found;
 }

@@ -15,6 +15,7 @@ import {
   type RecoveryClass,
   type RuleContext,
   type Template,
+  traitsOf,
   valuesOf,
 } from '@systole/cib';
 import type { Context } from './context.ts';
@@ -106,8 +107,7 @@ export function definePrimitive(
     isFenceDevice,
     isConnection,
     isAddress,
-    isUnsafeToRetry:
-      inherited.isPromotable && agent.provider === 'heartbeat' && ['redis', 'pgsqlms'].includes(agent.type),
+    isUnsafeToRetry: inherited.isPromotable && traitsOf(agent).isUnsafeToRetry === true,
     migratesByDefault:
       isRemoteConnection || (isAddress && !mustRunOnce(recovery) && parameters.every(({ rule }) => !rule)),
   };
@@ -146,5 +146,4 @@ export function readUtilization(
   return new Map(Array.from(values, ([name, amount]) => [name, wholeNumber(amount) ?? 0]));
 }
 
-export const isNotifyAgent = (agent: AgentName | undefined): boolean =>
-  agent?.type === 'notify' && agent.provider === 'systole';
+export const isNotifyAgent = (agent: AgentName | undefined): boolean => traitsOf(agent).feature === 'notify';

@@ -12,6 +12,7 @@ import {
   replicaMeta,
   standbyRevisionMeta,
   statelessName,
+  traitsOf,
 } from '@systole/cib';
 import { containerHost } from '../configuration/bundles.ts';
 import { durationOf } from '../configuration/values.ts';
@@ -187,8 +188,7 @@ function addResourceMeta(instance: PrimitiveInstance, meta: Record<string, strin
     meta['data_storage'] = metaAttribute(instance.meta, 'data-storage');
   }
   if (launcher !== undefined) meta['container'] = launcher.id;
-  if (agent.provider === 'systole' && agent.type === 'notify')
-    meta['allow_duplicates'] = String(!mustRunOnce(instance.recoveryClass));
+  if (traitsOf(agent).feature === 'notify') meta['allow_duplicates'] = String(!mustRunOnce(instance.recoveryClass));
   if (replica?.node !== undefined && (instance === replica.container || instance === replica.remote))
     meta[replicaMeta] = replica.node.name;
   const clone = cloneOf(instance);

@@ -1,5 +1,5 @@
 /** Reads the promotion score that an agent has published in a node attribute. */
-import { addScores, parseScore, type Score } from '@systole/cib';
+import { addScores, parseScore, publishesScore, type Score } from '@systole/cib';
 import { usesHostAttributes } from '../constraints/locations.ts';
 import {
   cloneOf,
@@ -19,11 +19,8 @@ export const publishedScore = (
 ): string | undefined =>
   attributes.get(`master-${historyId}`) ?? (isUnique ? undefined : attributes.get(`master-${configId}`));
 
-/** The promotable agents of these providers all publish a score. An agent from elsewhere may rely on a colocation instead. */
-const scoringProviders: ReadonlySet<unknown> = new Set(['systole', 'heartbeat', 'pacemaker', 'linbit', 'suse']);
-
 export const isKnownToScore = (instance: Instance): boolean =>
-  primitivesOf(instance).some(({ agent }) => scoringProviders.has(agent.provider));
+  primitivesOf(instance).some(({ agent }) => publishesScore(agent));
 
 /** The sum over the members of a group; undefined if none has a score that can be trusted. */
 export function agentScore(

@@ -2,6 +2,7 @@
 import {
   addScores,
   INFINITY,
+  isBundled,
   isPausedVerdict,
   parseReplication,
   type Replication,
@@ -162,9 +163,7 @@ function offeredScore(context: Context, candidate: Candidate): Score | undefined
 function awaitsScore(context: Context, candidate: Candidate): boolean {
   const { instance } = candidate;
   if (isIncumbent(candidate) || (offeredScore(context, candidate) ?? unpublishedScore) >= 0) return false;
-  return (
-    primitivesOf(instance).some(({ agent }) => agent.provider === 'systole') || replicationOf(candidate).length > 0
-  );
+  return primitivesOf(instance).some(({ agent }) => isBundled(agent)) || replicationOf(candidate).length > 0;
 }
 
 /** For a node that the dependents reject: a promoted instance without them is better than none. */

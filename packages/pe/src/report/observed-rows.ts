@@ -4,7 +4,6 @@
  * started.
  */
 import {
-  databaseAgents,
   isCrashLooping,
   isLapsed,
   isTicketHeld,
@@ -14,6 +13,7 @@ import {
   type Replication,
   replicationAttribute,
   resourceIdOf,
+  traitsOf,
 } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import { readConstraints } from '../rolling/read-constraints.ts';
@@ -65,7 +65,7 @@ export function observedRows(state: ClusterState): readonly ObservedRow[] {
     if (row.role === 'Unpromoted') {
       const passive = isPassive(state, name, tickets?.promoted.get(name)) && ({ isPassive: true } as const);
       const reported = confirmed(row, copy ?? replicationOf(state, row, name));
-      const isDatabase = reported !== undefined && databaseAgents.has(row.agent);
+      const isDatabase = reported !== undefined && traitsOf(row.agent).database !== undefined;
       const replication = isDatabase
         ? standbyState(state, name, row.nodes[0] ?? '', reported, passive !== false)
         : reported;

@@ -1,6 +1,6 @@
 /** Judges from the members' surveys whether a service can run on all of them. */
 import type { Installation, ServiceSurvey } from '@systole/api';
-import { allPrimitives, checkedPort, type Configuration, isJobAgent } from '@systole/cib';
+import { allPrimitives, checkedPort, type Configuration, isJobAgent, traitsOf } from '@systole/cib';
 import type { Program } from '@systole/diagnostics/findings/programs';
 import { ownUnit } from '@systole/diagnostics/findings/service-units';
 import { refused } from '@systole/procedures/run';
@@ -121,7 +121,7 @@ export function refuseDuplicates(
     const { id, agent } = primitive;
     const used = [
       agent && (isJobAgent(agent) ? parameterOf(primitive, 'unit') : ownUnit(agent)),
-      agent?.type === 'compose' && parameterOf(primitive, 'directory'),
+      traitsOf(agent).feature === 'compose' && parameterOf(primitive, 'directory'),
     ];
     const program = programsOf(definition).find(({ kind, value }) => kind !== 'command' && used.includes(value));
     if (program !== undefined) throw refused(`${program.value} already belongs to the resource ${id}`);

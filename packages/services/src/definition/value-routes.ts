@@ -1,6 +1,6 @@
 /** Finds the parts of a service on which a parameter or a meta attribute that is given under its name takes effect. */
 import type { AgentLookup } from '@systole/admission/lint/parameters';
-import { allPrimitives, type Configuration, type Primitive, servicesOfConfiguration } from '@systole/cib';
+import { allPrimitives, type Configuration, isBundled, type Primitive, servicesOfConfiguration } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
 import { layoutOf, metaOf, parameterOf } from './layout.ts';
 
@@ -75,7 +75,7 @@ export function routeParameter(configuration: Configuration, value: Value, descr
   // The container would also pass the value to the other members, and restart them.
   if (takers.length > 0) return heirs.length === members.length ? { ids: [subject] } : toParts(value, takers);
   // An agent from elsewhere may read parameters that it does not declare.
-  if (members.some(({ agent }) => agent === undefined || (agent.class === 'ocf' && agent.provider !== 'systole')))
+  if (members.some(({ agent }) => agent === undefined || (agent.class === 'ocf' && !isBundled(agent))))
     return { ids: [subject] };
   throw new SystoleError(
     'invalid',

@@ -1,6 +1,7 @@
 /** Decides where a service keeps its data, from its configuration and from the directories that the nodes have found. */
 import type { Installation, ServiceData } from '@systole/api';
 import {
+  type AgentTraits,
   allPrimitives,
   type Configuration,
   dataNodesOf,
@@ -12,6 +13,7 @@ import {
   type ServiceParts,
   servicesOfConfiguration,
   templatesIn,
+  traitsOf,
   unconditionalValues,
 } from '@systole/cib';
 import { defined, listed, printable, sh } from '@systole/kernel';
@@ -54,15 +56,15 @@ interface Configured {
 }
 
 interface Agent {
-  readonly type: string | undefined;
+  readonly storage: AgentTraits['storage'];
   readonly values: ReadonlyMap<string, string>;
 }
 
-const isMount = ({ type }: Agent): boolean => type === 'Filesystem' || type === 'ZFS';
+const isMount = ({ storage }: Agent): boolean => storage === 'file-system' || storage === 'pool';
 
 /** A service that starts a program after its file system has mounted it for that program, and not for its clients. */
 const providesStorage = (agents: readonly Agent[]): boolean =>
-  agents.slice(-1).some((last) => isMount(last) || last.type === 'drbd');
+  agents.slice(-1).some((last) => isMount(last) || last.storage === 'drbd-device');
 
 /** The storage that the Filesystem and ZFS resources among these provide. */
 function mountedStorage(agents: readonly Agent[]): Place | undefined {
@@ -71,7 +73,9 @@ function mountedStorage(agents: readonly Agent[]): Place | undefined {
   const directories = mounts.flatMap(
     ({ values }) => values.get('directory') ?? values.get('pool')?.replace(/^/u, '/') ?? [],
   );
-  return agents.some(({ type, values }) => type === 'drbd' || values.get('device')?.startsWith('/dev/drbd'))
+  return agents.some(
+    ({ storage, values }) => storage === 'drbd-device' || values.get('device')?.startsWith('/dev/drbd'),
+  )
     ? { storage: 'replicated', directories, note: 'DRBD' }
     : { storage: 'shared', directories };
 }
@@ -86,7 +90,7 @@ function configure(configuration: Configuration): ReadonlyMap<string, Configured
     allPrimitives(topsOf(name))
       .filter(({ id }) => services.get(name)?.servers.includes(id))
       .map(({ agent, template = '', parameters }) => ({
-        type: (agent ?? templates.get(template)?.agent)?.type,
+        storage: traitsOf(agent ?? templates.get(template)?.agent).storage,
         values: unconditionalValues([...parameters, ...(templates.get(template)?.parameters ?? [])]),
       }));
   const classify = (service: ServiceParts): Omit<Configured, 'service' | 'node'> => {

@@ -13,7 +13,6 @@ import { namesIn } from '@systole/api/resource-names';
 import { replicationLabel } from '@systole/api/resource-rows';
 import { isRunning } from '@systole/api/service-rows';
 import {
-  databaseAgents,
   type Configuration,
   isRollingBackChange,
   type Lease,
@@ -22,6 +21,7 @@ import {
   serviceFlags,
   type ServiceParts,
   servicesOfConfiguration,
+  traitsOf,
   unconditionalValues,
 } from '@systole/cib';
 import { damagedDatabases } from '@systole/diagnostics/findings/postgresql';
@@ -272,7 +272,7 @@ function failoverObstacle(volume: Primitive | undefined): string | undefined {
 }
 
 const isLonePrimary = ({ rows }: Primitive): boolean =>
-  rows.some(({ role, agent }) => role === 'Promoted' && databaseAgents.has(agent)) &&
+  rows.some(({ role, agent }) => role === 'Promoted' && traitsOf(agent).database !== undefined) &&
   rows.every(({ role }) => role === 'Promoted' || role === 'Stopped');
 
 /** For a service that is available. */

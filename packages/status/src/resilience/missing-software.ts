@@ -6,12 +6,12 @@ import {
   type Cib,
   commandFor,
   configuredNames,
-  databaseAgents,
   describeUnreachable,
   nodeFacts,
   reachabilityIn,
   readFacts,
   resourceIdOf,
+  traitsOf,
   transientAttributes,
 } from '@systole/cib';
 import { standbysWithoutLibraries } from '@systole/diagnostics/findings/postgresql';
@@ -120,7 +120,7 @@ const unreachableStandbys = (cib: Cib, { resources }: LossFacts['report']): read
   reachabilityIn(cib).flatMap((verdict) => {
     if (verdict.state !== 'unreachable' || verdict.isAvoided !== true) return [];
     const { service, node, cause } = verdict;
-    if (resources.some(({ within, agent }) => within === service && databaseAgents.has(agent))) return [];
+    if (resources.some(({ within, agent }) => within === service && traitsOf(agent).database !== undefined)) return [];
     const failedCheck = {
       text: `${describeUnreachable(service, node, verdict)}: ${cause}`,
       fix: unreachableFix(verdict, configuredNames(cib.configuration)),

@@ -1,5 +1,5 @@
 /** What else depends on a node's IP address, and is left to the operator when that changes. */
-import { allPrimitives, type Configuration, isVolumePrimitive, unconditionalValues } from '@systole/cib';
+import { allPrimitives, type Configuration, isVolumePrimitive, traitsOf, unconditionalValues } from '@systole/cib';
 import { sh } from '@systole/kernel';
 
 /** A port may follow an IPv4 address. */
@@ -17,7 +17,9 @@ export function stepsForAddressUsers(
     .flatMap(({ id, agent, parameters }) => {
       const values = unconditionalValues(parameters);
       const names = [...values].flatMap(([name, value]) => (old !== undefined && mentions(value, old) ? name : []));
-      const isPairMember = agent?.type === 'pgsql' && values.get('node_list')?.split(/\s+/u).includes(node) === true;
+      const isPairMember =
+        traitsOf(agent).database?.kind === 'postgresql' &&
+        values.get('node_list')?.split(/\s+/u).includes(node) === true;
       return [
         ...names.map((name) => `Replace ${old} in the parameter ${name} of ${id}: ${sh`systole configure edit ${id}`}`),
         ...(isPairMember

@@ -5,6 +5,7 @@
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StatusReport } from '@systole/api';
+import { traitsOf } from '@systole/cib';
 import { parseDuration, printable, sh, SystoleError } from '@systole/kernel';
 import type { Calls } from '@systole/procedures/host';
 import { planReboot, rebootNode } from '@systole/procedures/reboot/command';
@@ -134,7 +135,7 @@ async function perform(context: Context, options: Options, session: Session): Pr
 
 function warnOfLockFile({ say }: Reboot, { node, resources }: StatusReport): void {
   for (const { rsc, agent, role, nodes } of resources)
-    if (agent === 'ocf:heartbeat:pgsql' && role === 'Promoted' && nodes.includes(node))
+    if (traitsOf(agent).locksFormerPrimary && role === 'Promoted' && nodes.includes(node))
       say(
         `warning: ${rsc} will not restart on ${node}, because ${agent} locks the data of a former primary; use ocf:systole:pgsql instead`,
       );

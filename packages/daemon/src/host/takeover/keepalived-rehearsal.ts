@@ -6,7 +6,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { RehearsedResource } from '@systole/api';
-import { type Cib, policyInput } from '@systole/cib';
+import { type Cib, isBundled, policyInput, traitsOf } from '@systole/cib';
 import {
   describeRoute,
   describeRule,
@@ -42,9 +42,10 @@ export async function rehearse(
   return await Promise.all(
     ids.map(async (id): Promise<RehearsedResource> => {
       const instance = state.instances.find(({ configId }) => configId === id);
-      if (instance?.kind !== 'primitive' || instance.agent.provider !== 'systole')
+      if (instance?.kind !== 'primitive' || !isBundled(instance.agent))
         return { id, problem: 'it is not in the configuration on this node' };
       const { type } = instance.agent;
+      const { feature } = traitsOf(instance.agent);
       const parameters = [...parametersOn(state, instance, state.nodeByName.get(node.toLowerCase()))];
       const environment = {
         ...baseEnvironment(places),
@@ -53,10 +54,10 @@ export async function rehearse(
       };
       const agent = join(places.own, type, type);
       try {
-        if (type === 'vip') return { id, ...(await installRoutes(agent, environment)) };
-        if (type === 'check')
+        if (feature === 'address') return { id, ...(await installRoutes(agent, environment)) };
+        if (feature === 'node-check')
           return { id, verdict: await askAgent<NonNullable<Outcome['verdict']>>(agent, environment) };
-        return type === 'ipvs' ? { id, ...(await askAgent<Outcome>(agent, environment)) } : { id };
+        return feature === 'load-balancer' ? { id, ...(await askAgent<Outcome>(agent, environment)) } : { id };
       } catch (error) {
         const { stderr = '', message } = error as Error & { readonly stderr?: string };
         return { id, problem: exitReason(stderr) ?? (stderr.trim() || message) };

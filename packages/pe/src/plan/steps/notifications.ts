@@ -1,5 +1,5 @@
 /** Decides which instances of a clone are notified of which operations, and what the notifications contain. */
-import { type Action, metaAttribute } from '@systole/cib';
+import { type Action, metaAttribute, traitsOf } from '@systole/cib';
 import { by, byCodeUnit } from '@systole/kernel';
 import { participles } from '../../observe/cause.ts';
 import {
@@ -25,7 +25,7 @@ const copiesOf = (clone: CloneInstance): readonly Participant[] =>
   primitivesOf(clone).flatMap((instance) => instance.activeNodes.map((node) => ({ instance, node })));
 
 export const usesReplicationCore = (resource: Instance): boolean =>
-  primitivesOf(resource).some(({ agent }) => agent.provider === 'systole' && ['redis', 'mariadb'].includes(agent.type));
+  primitivesOf(resource).some(({ agent }) => traitsOf(agent).usesReplicationCore);
 
 /** Whether a clone is notified of the step. A start that is still in progress was announced by the transition that began it. */
 export function isAnnounced({ outcomeOf }: Decisions, { task, instance }: ResourceStep): boolean {
