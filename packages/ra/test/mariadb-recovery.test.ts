@@ -1,5 +1,7 @@
 /** The `mariadb` agent after restarts, power cuts and an administrator's statements, and the limits of its repairs. */
+import { spawn } from 'node:child_process';
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { describeProcesses } from '@systole/linux/processes/living-processes';
 import { expect, test } from 'vitest';
 import { blockCommits, disconnectClients } from '../agents/mariadb/clients.ts';
 import { checkCommit } from '../agents/mariadb/commit-check.ts';
@@ -9,6 +11,7 @@ import { enforcePrimarySettings, noteSchema, recoverFromPowerCut, schemaStamp } 
 import { keepOldData, prepareData } from '../agents/mariadb/files.ts';
 import { changesNoData } from '../agents/mariadb/own-writes.ts';
 import { comparePrepared } from '../agents/mariadb/prepared-xa.ts';
+import { stop } from '../agents/mariadb/stop.ts';
 import { hasLostLog, notify, promote, renewLineage } from '../src/replication/actions.ts';
 import type { Member, Steps } from '../src/replication/member.ts';
 import { tendPrimary } from '../src/replication/primary.ts';
@@ -122,6 +125,25 @@ test('a standby has no score while a failover would wait for another voter', asy
   await nodes.act('b', tendStandby);
   expect([nodes.get('score@b'), nodes.get('replication-db@b')]).toEqual(['100', 'in-sync']);
 });
+
+test.for([
+  ['shuts down', '\0', false],
+  ['crashes during its stop', '\u0001', true],
+] as const)(
+  'a standby that %s forgets its unsynced writes only if its log is closed',
+  async ([, inUseFlag, isUnsynced]) => {
+    const nodes = await replicating('b');
+    const { pid = 0 } = spawn('sleep', ['60']);
+    const startTicks = describeProcesses([pid])[0]?.startTicks;
+    await nodes.use('b', (server) => {
+      server.instance.marks.set('pid', `${pid} ${startTicks}`);
+      nodes.set(`b/${server.layout.binaryLog}.index`, './log.000001\n');
+      nodes.set('b/log.000001', inUseFlag.padStart(22, '\0'));
+      return stop(server);
+    });
+    expect(nodes.get('b/.systole/unsynced') !== undefined).toBe(isUnsynced);
+  },
+);
 
 async function cutPower(nodes: MariadbNodes, applied: number): Promise<void> {
   restart(nodes, 'b');

@@ -56,12 +56,9 @@ export async function blockCommits(
   return session;
 }
 
-/** Returns the number of connections. */
-export async function disconnectClients(server: MariadbServer): Promise<number> {
-  if (!(await server.processes()).some(isClient)) return 0;
+export async function disconnectClients(server: MariadbServer): Promise<void> {
+  if (!(await server.processes()).some(isClient)) return;
   using _lock =
     server.commitLock === undefined && (await waitsForStandbys(server)) ? await blockCommits(server) : undefined;
-  const clients = (await server.processes()).filter(isClient);
-  await server.kill(clients);
-  return clients.length;
+  await server.kill((await server.processes()).filter(isClient));
 }

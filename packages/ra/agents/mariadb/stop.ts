@@ -6,6 +6,7 @@ import { withdraw } from '../../src/replication/actions.ts';
 import type { AgentAnswer } from '../../src/resident.ts';
 import { blockCommits, disconnectClients, waitsForStandbys } from './clients.ts';
 import { stopHelper } from './copy.ts';
+import { crashedLog } from './crash.ts';
 import { memberOf } from './driver.ts';
 import { forgetUnsynced } from './durability.ts';
 import { weakTablesAttribute } from './inspection.ts';
@@ -49,12 +50,16 @@ export async function terminate(server: MariadbServer, deadline: number): Promis
   return false;
 }
 
+/** A shutdown syncs everything. A server that crashes during it also exits, but leaves its binary log marked as in use. */
+async function recordShutdown(server: MariadbServer): Promise<void> {
+  if ((await crashedLog(server)) === undefined) await forgetUnsynced(server);
+}
+
 export async function stop(server: MariadbServer): Promise<AgentAnswer> {
   const { instance } = server;
   const isConsistent = instance.pid !== undefined && !instance.marks.has('inconsistent');
   if (!(await terminate(server, instance.shutdownDeadline()))) instance.call.log('MariaDB was killed');
-  // A shutdown syncs everything.
-  else if (isConsistent) await instance.attempt('record the shutdown', forgetUnsynced(server));
+  else if (isConsistent) await instance.attempt('record the shutdown', recordShutdown(server));
   instance.clearRuntime();
   await withdrawState(server);
   return { code: exitCode.ok };
