@@ -5,14 +5,12 @@ import { versionMetaNames } from '@systole/cib';
 import { hasEffectOnValues } from '@systole/services/definition/effects';
 import { type OptionKey, optionKeys, serviceOptions } from '@systole/services/definition/options';
 import { expect, test } from 'vitest';
-import { databaseKinds } from '../../packages/cli/src/commands/stack/databases.ts';
 import { root } from '../support/repository.ts';
 import { rules, table } from './rules-table.ts';
 
 const kinds = new Set([
   ...optionKeys.flatMap((key) => serviceOptions[key].adds ?? []),
   ...Object.keys(versionMetaNames),
-  ...Object.keys(databaseKinds),
 ]);
 
 /** These only arrange or configure what another option adds. An address has no data or output, and follows its service. */
@@ -21,8 +19,8 @@ const arrangements: readonly OptionKey[] = [
   'ip',
   'stateless',
   'disk',
+  'standby',
   'encrypt',
-  'strict',
   'needs',
   'with',
 ];

@@ -9,7 +9,9 @@ type Evidence = readonly [file: string, use: string, observation: string];
 
 const discovery = 'netns/service-discovery.test.ts';
 const started = "clerk /srv/ledger it's secret north inactive";
+const databases = 'netns/database-definitions.test.ts';
 const jobs = 'netns/jobs.test.ts';
+const postgresql = 'netns/postgresql-setup.test.ts';
 const protection = 'netns/volume-protection.test.ts';
 const volume = 'service-faults/setups/volume.ts';
 
@@ -20,6 +22,12 @@ const evidence: Readonly<Record<OptionKey, Evidence>> = {
   'start-order': [discovery, '--command /usr/local/bin/ledger --unit books', started],
   compose: ['service-faults/setups/compose.ts', '--compose /srv/shop', 'mainProcess'],
   engine: ['netns/compose.test.ts', "OCF_RESKEY_engine: 'podman'", 'podman ps'],
+  database: [databases, 'mariadb: {', 'shop (added)'],
+  standby: [postgresql, '--standby', 'is no longer a standby'],
+  tls: [postgresql, '--no-tls', 'hostssl'],
+  allow: [postgresql, '--allow', 'pg_hba.conf'],
+  cluster: [databases, 'cluster: 15/second', '-p 5433'],
+  'server-config': [databases, 'server-config: /etc/redis/redis-second.conf', '-p 6380'],
   ip: [discovery, '--ip 198.51.100.7/32', 'address show side'],
   nic: [discovery, '--nic side', 'address show side'],
   check: [discovery, '--check "test -e /run/never"', 'raise --start-timeout'],

@@ -129,6 +129,7 @@ export const testFiles: Readonly<Record<string, Row>> = {
   'test/netns/console-service.test.ts': { tier: 'search' },
   'test/netns/console.test.ts': { tier: 'search' },
   'test/netns/daemon.test.ts': { tier: 'ci' },
+  'test/netns/database-definitions.test.ts': { tier: 'gate' },
   'test/netns/databases.test.ts': { tier: 'gate', cases: { ci: ['redis-pair'] } },
   'test/netns/debian-13.test.ts': { tier: 'search' },
   'test/netns/disk-fencing.test.ts': { tier: 'ci' },

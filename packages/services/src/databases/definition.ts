@@ -139,7 +139,12 @@ export function withDatabase(configuration: Configuration, database: Database & 
     nic: address.nic,
     preferred_lft: ip.includes(':') ? '0' : undefined,
   });
-  const { operations, settingsOf, awaitsPromotion } = databaseKinds[kind];
+  const { timeouts, settingsOf, awaitsPromotion } = databaseKinds[kind];
+  const operations =
+    (['start', 'stop', 'promote', 'demote', 'notify'] as const)
+      .map((one) => `op ${one} timeout=${timeouts[one]}s `)
+      .join('') +
+    `op monitor interval=3s timeout=${timeouts.monitor}s op monitor interval=2s role=Promoted timeout=${timeouts.monitorPromoted}s`;
   const text = [
     `primitive ${resource} ocf:systole:${kind} params ${assignments(parameters)} meta standby-files=${quote(settingsOf(parameters))} ${operations}`,
     `clone ${name} ${resource} meta promotable=true notify=true promoted-max=1 interleave=true priority=10 allow-duplicates=false`,

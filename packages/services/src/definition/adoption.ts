@@ -12,6 +12,7 @@ import {
 } from '@systole/cib';
 import { programOf } from '@systole/diagnostics/findings/programs';
 import { defined } from '@systole/kernel';
+import { databaseOf, nodesIn, withNodes } from '../databases/layout.ts';
 import { defaultTimeoutMs, type Defaults } from './defaults.ts';
 import { declarationKeys, readValues, valuesOf } from './effects.ts';
 import { type Layout, layoutOf, metaOf, parameterOf, timeoutOf } from './layout.ts';
@@ -52,7 +53,9 @@ export function readOptions(configuration: Configuration, service: ServiceParts)
     strict: volume && (volume.strict ?? false),
   });
   const programs = layout.own.flatMap((one) => programOf(one) ?? []);
-  return withoutDeclarations(withPrograms({ ...readValues(layout), ...structure }, programs), service);
+  const database = databaseOf(layout);
+  const ofDatabase = database && withNodes({ database }, nodesIn(configuration, database, layout));
+  return withoutDeclarations(withPrograms({ ...readValues(layout), ...structure, ...ofDatabase }, programs), service);
 }
 
 /** A volume replaces whatever was declared about the data. */

@@ -3,6 +3,7 @@ import { type Configuration, diff, emptyCib, type ServiceParts } from '@systole/
 import { sh } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { refused } from '@systole/procedures/run';
+import { removeOwnBans, withFencingPriority } from '../databases/resources.ts';
 import { serviceNamed } from '../parts.ts';
 import { surveyedDefaults } from './defaults.ts';
 import { differingKeys } from './differences.ts';
@@ -33,13 +34,20 @@ export function withNewService(
       );
     const freeId = idChooser(draft);
     const facts = plannedFacts({ configuration, request, surveyed, stored: definition, freeId });
-    const { top, addresses, addressGroup, colocation, dependencies } = resourcesOf(definition, facts, freeId);
+    const {
+      top,
+      addresses,
+      addressGroup,
+      colocation,
+      orders = [],
+      dependencies,
+    } = resourcesOf(definition, facts, freeId);
     const followers = addressGroup === undefined ? addresses : [addressGroup];
     if (colocation === undefined) putItems(draft, [top], dependencies);
-    else putItems(draft, [top, ...followers], [colocation, ...dependencies]);
+    else putItems(draft, [top, ...followers], [colocation, ...orders, ...dependencies]);
     store(draft, definition, facts);
   });
-  return withMarks(added, name);
+  return withMarks(definition.database === undefined ? added : withFencingPriority(added), name);
 }
 
 /**
@@ -64,7 +72,10 @@ export function withChangedService(
   const facts = plannedFacts({ configuration, request, surveyed, stored, loaded, freeId });
   const wanted = resourcesOf(definition, facts, freeId);
   merge(draft, configuration, service, [resourcesOf(loaded.current, loaded.facts), wanted]);
-  overrideManualEdits(draft, [service, layout], wanted, [definition, differingKeys(loaded.current, definition)]);
+  const changed = differingKeys(loaded.current, definition);
+  overrideManualEdits(draft, [service, layout], wanted, [definition, changed]);
+  if (definition.database !== undefined && (changed.includes('standby') || changed.includes('data-from')))
+    removeOwnBans(draft, configuration, name);
   const hasSameResources =
     diff({ ...emptyCib, configuration }, { ...emptyCib, configuration: draft.finish() }).edits.length === 0;
   if (hasSameResources && (!loaded.isStored || differingKeys(loaded.stored, stored).length === 0)) return configuration;

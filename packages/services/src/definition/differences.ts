@@ -26,11 +26,11 @@ export function wordsOf(definition: Definition, key: OptionKey): readonly string
 
 /** Addresses, services and variables have no order. */
 export function comparableValue(definition: Definition, key: OptionKey): string {
-  const { kind } = serviceOptions[key];
+  const { kind, isUnordered } = serviceOptions[key];
   const words = wordsOf(definition, key);
   if (kind === 'address')
     return JSON.stringify(words.map((one) => one.replace(/^[^/]+/, canonicalIp(ipOf(one)))).toSorted());
-  return JSON.stringify(kind === 'service' || kind === 'variables' ? words.toSorted() : words);
+  return JSON.stringify(kind === 'service' || kind === 'variables' || isUnordered ? words.toSorted() : words);
 }
 
 export const isSameOption = (a: Definition, b: Definition, key: OptionKey): boolean =>

@@ -9,6 +9,8 @@ import {
 } from '@systole/cib';
 import { type Program, programOf } from '@systole/diagnostics/findings/programs';
 import { defined, formatDuration, parseDuration, sh } from '@systole/kernel';
+import { databaseKinds } from '../databases/kinds.ts';
+import { databaseOf } from '../databases/layout.ts';
 import { defaultTimeoutMs, type Defaults, knownChecks, unitMarginMs } from './defaults.ts';
 import { type Layout, metaOf, parameterOf, timeoutOf } from './layout.ts';
 import { type Definition, mapOptions, type OptionKey, type OptionValue } from './options.ts';
@@ -40,8 +42,18 @@ interface Effect<Value> {
 }
 
 /** The options that decide which resources and constraints exist, in `resources.ts`, and those of the volume, in `volume/`. */
-type Structural = 'units' | 'commands' | 'start-order' | 'compose' | 'ip' | 'stateless' | 'needs' | 'with';
-type OfVolume = 'data' | 'disk' | 'encrypt' | 'strict';
+type Structural =
+  | 'units'
+  | 'commands'
+  | 'start-order'
+  | 'compose'
+  | 'database'
+  | 'standby'
+  | 'ip'
+  | 'stateless'
+  | 'needs'
+  | 'with';
+type OfVolume = 'data' | 'disk' | 'encrypt';
 
 const isServer = ({ kind }: Part): boolean => kind !== 'address' && kind !== 'service';
 
@@ -139,6 +151,23 @@ const ofJob = <Value>(
         name,
       ) ?? '',
     ),
+});
+
+/** The option is the parameter that its kind of database names. Both functions also get an absent value. */
+const ofDatabase = <Value>(
+  key: OptionKey,
+  encode: (value: Value | undefined) => string | undefined,
+  decode: (text: string) => Value | undefined,
+): Effect<Value> => ({
+  write: (value, { kind }, { database }) => {
+    const name = database && databaseKinds[database].options[key];
+    return kind === 'server' && typeof name === 'string' && { parameters: { [name]: encode(value) } };
+  },
+  read: (layout) => {
+    const database = databaseOf(layout);
+    const name = database && databaseKinds[database].options[key];
+    return typeof name === 'string' ? decode(parameterOf(layout.main, name) ?? '') : undefined;
+  },
 });
 
 const effects: { readonly [Key in Exclude<OptionKey, Structural | OfVolume>]: Effect<NonNullable<Definition[Key]>> } = {
@@ -239,6 +268,24 @@ const effects: { readonly [Key in Exclude<OptionKey, Structural | OfVolume>]: Ef
   ),
   'repeat-interrupted': ofJob('repeat_interrupted', String, (text) => parseBoolean(text) === true || undefined),
   engine: parameter('compose', 'engine'),
+  tls: ofDatabase<boolean>(
+    'tls',
+    (isOn = true) => String(isOn),
+    (text) => (parseBoolean(text) === true ? undefined : false),
+  ),
+  // That of a volume is in `volume/`.
+  strict: ofDatabase<boolean>(
+    'strict',
+    (isOn) => (isOn ? 'true' : undefined),
+    (text) => parseBoolean(text) === true || undefined,
+  ),
+  allow: {
+    write: (networks, { kind }) => kind === 'server' && { meta: { allow: networks?.join(' ') } },
+    read: ({ main }) => metaOf(main, 'allow')?.match(/\S+/g) ?? undefined,
+  },
+  // These select the installation that is inspected, which then supplies the parameters.
+  cluster: { write: () => false },
+  'server-config': { write: () => false },
 };
 
 const effectOf = (key: OptionKey): Effect<OptionValue> | undefined =>

@@ -1,5 +1,5 @@
 /** Chooses the IDs and the defaults for a new definition. A part that stays keeps its own, so that a change restarts no more than it must. */
-import { type Configuration, servicesOfConfiguration } from '@systole/cib';
+import { type Configuration, servicesOfConfiguration, unconditionalValues } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import { companionConstraints } from './companion.ts';
 import { dataMountsOf } from './data-mounts.ts';
@@ -49,6 +49,7 @@ function serversOf({ request, surveyed, stored, loaded, freeId }: Planning): rea
   const { name, definition, named } = request;
   const { current = {}, facts } = loaded ?? {};
   const [before, after] = [programsOf(current), programsOf(definition)];
+  if (definition.database !== undefined) return facts?.servers ?? [{ id: freeId(`${name}-server`), defaults: {} }];
   const positions = after.length === 0 ? facts?.servers.map((_, at) => at) : positionsOf(after, before, isSameProgram);
   const base = `${name}-${definition.compose !== undefined && !definition.stateless ? 'containers' : 'server'}`;
   // The last program of a new service has the checks, and gets the ID without a number.
@@ -104,7 +105,12 @@ export function plannedFacts(planning: Planning): Facts {
     name,
     servers,
     // The check can pass only when all programs have started.
-    checked: hasSamePrograms ? facts?.checked : servers.at(-1)?.id,
+    checked: hasSamePrograms && facts !== undefined ? facts.checked : servers.at(-1)?.id,
+    database: definition.database && {
+      found: { ...facts?.database?.found, ...request.installation },
+      nodesId: facts?.database?.nodesId ?? freeId(`${name}-nodes`),
+      resourceDefaults: unconditionalValues(configuration.resourceDefaults),
+    },
     addresses: positionsOf(ip, current.ip ?? [], isSameIp, isReplaceable).map(
       (position) => facts?.addresses[position ?? -1] ?? freeId(`${name}-ip`),
     ),

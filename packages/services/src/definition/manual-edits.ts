@@ -11,6 +11,7 @@ import {
   type ServiceParts,
   unconditionalValues,
 } from '@systole/cib';
+import { isOwnConstraint } from '../databases/resources.ts';
 import { describeDifference, differences } from './differences.ts';
 import { hasEffectOnValues } from './effects.ts';
 import { layoutOf } from './layout.ts';
@@ -52,6 +53,10 @@ export function manualEdits(
     const [live, [planned, unedited]] = [settingsOf(resource), plans.map((plan) => plan.get(resource?.id ?? ''))];
     return [...new Set([...live.keys(), ...(planned?.keys() ?? [])])].flatMap((name) => {
       const [before, after] = [planned?.get(name), live.get(name)];
+      // An adopted database may have its files on the clone. The option covers both places.
+      if (name === 'standby-files' && current.database !== undefined) return [];
+      // The agents read an absent switch as false.
+      if (before === undefined && after === 'false' && current.database !== undefined) return [];
       // A user who sees the value masked cannot compare it.
       if (before === after || unedited?.get(name) === after || after?.includes(hidden) === true) return [];
       const shown = (value: string | undefined): string => (value === undefined ? '(none)' : maskValue(name, value));
@@ -62,7 +67,10 @@ export function manualEdits(
     (one) => one.kind === 'primitive' && ![...own, ...addresses].includes(one),
   );
   const constraints = configuration.constraints.filter(
-    (one) => constraintPurpose(one) === undefined && namedResources(one).some((id) => service.ids.includes(id)),
+    (one) =>
+      constraintPurpose(one) === undefined &&
+      namedResources(one).some((id) => service.ids.includes(id)) &&
+      !(current.database !== undefined && isOwnConstraint(one, service)),
   );
   return [
     ...differences(stored, current).map(describeDifference),

@@ -78,8 +78,9 @@ function mergePrimitive(draft: Draft, [old, wanted]: Pair<Primitive>): void {
   // The parameters of one agent mean nothing to another.
   if (live !== undefined && !isSame(old.agent, agent))
     putPrimitive(draft, { ...live, ...defined({ agent }), parameters });
-  for (const { name, timeout } of wanted.operations.list)
-    if (old.operations.list.find((one) => one.name === name)?.timeout !== timeout) takeTimeout(draft, wanted, name);
+  for (const { name, role, timeout } of wanted.operations.list)
+    if (old.operations.list.find((one) => one.name === name && one.role === role)?.timeout !== timeout)
+      takeTimeout(draft, wanted, name);
 }
 
 const without = (all: readonly Primitive[], others: readonly Primitive[]): readonly Primitive[] =>

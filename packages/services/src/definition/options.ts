@@ -2,6 +2,7 @@
  * The options of a service. The shell's parser and help, `service show`, the stack file, the JSON Schema and the reference all derive
  * from this table. A new option needs a row here, and an entry in `effects.ts`.
  */
+import { databaseNames } from '../databases/kinds.ts';
 
 export type OptionKind =
   /** Present or absent. */
@@ -36,6 +37,12 @@ export interface ServiceOption {
   readonly value?: string;
   /** The shell's option may be repeated. A file may have one value instead of a list. */
   readonly isList?: true;
+  /** The order of its values has no meaning. */
+  readonly isUnordered?: true;
+  /** A stack file has it inside the braces of its database, as in `mariadb: { standby: n2 }`. */
+  readonly isNested?: true;
+  /** A whole definition of a database that omits it leaves it as it is. */
+  readonly isKeptIfOmitted?: true;
   /** An empty value turns the default off. */
   readonly mayBeEmpty?: true;
   readonly choices?: readonly string[];
@@ -60,6 +67,7 @@ export interface ServiceOption {
 }
 
 const ofCommands = { requires: ['commands'], restarts: true } as const;
+const ofDatabase = { requires: ['database'], isNested: true } as const;
 const timeout = { kind: 'duration', value: 'DURATION', minimumMs: 1000 } as const;
 const declareData = 'specify where the data is instead: --no-data, --shared-data, or --data with --disk';
 const stopReplicating =
@@ -99,6 +107,27 @@ const table = {
     restarts: true,
     adds: ['compose'],
     help: 'the directory of a Docker or Podman Compose project',
+  },
+  database: {
+    kind: 'text',
+    choices: databaseNames,
+    contradicts: [
+      'units',
+      'commands',
+      'compose',
+      'stateless',
+      'data',
+      'local-data',
+      'shared-data',
+      'no-data',
+      'fast-failover',
+      'with',
+      'schedule',
+    ],
+    restarts: true,
+    adds: databaseNames,
+    insteadOfUnset: 'to delete a database, run "systole service remove"',
+    help: 'the installed database server to replicate: one primary, which has the floating IP address, and its standbys',
   },
   ip: {
     kind: 'address',
@@ -149,9 +178,56 @@ const table = {
     kind: 'text',
     value: 'NODE',
     isRecord: true,
-    requires: ['data', 'local-data'],
+    requires: ['data', 'local-data', 'database'],
+    isNested: true,
+    isKeptIfOmitted: true,
     insteadOfUnset: declareData,
-    help: 'the node that has the replicated or local data, if several nodes have some',
+    help: 'the node that has the data, if several nodes have some; for a database, its first primary',
+  },
+  standby: {
+    kind: 'text',
+    value: 'NODE',
+    ...ofDatabase,
+    isList: true,
+    isUnordered: true,
+    isRecord: true,
+    isKeptIfOmitted: true,
+    insteadOfUnset: 'a database needs a standby; list those that stay with --standby',
+    help: 'a node with a copy of the database (default: the present ones, or at first every other node that has the server installed)',
+  },
+  tls: {
+    kind: 'switch',
+    ...ofDatabase,
+    isRecord: true,
+    help: 'encrypt the replication of the database (the default)',
+    helpIfOff: 'do not require TLS for replication, or in the rules that are added to pg_hba.conf',
+  },
+  allow: {
+    kind: 'text',
+    value: 'NETWORK',
+    ...ofDatabase,
+    isList: true,
+    isUnordered: true,
+    isKeptIfOmitted: true,
+    help:
+      "accept password logins, except the superuser's, from this network, from directly connected ones (samenet), or add no rule for clients (none); " +
+      'the default is samenet if pg_hba.conf has no rule for other machines or for TLS, and otherwise none',
+  },
+  cluster: {
+    kind: 'text',
+    value: 'VERSION/NAME',
+    ...ofDatabase,
+    isKeptIfOmitted: true,
+    restarts: true,
+    help: "Debian's database cluster, such as 15/main (default: the only one)",
+  },
+  'server-config': {
+    kind: 'path',
+    value: 'FILE',
+    ...ofDatabase,
+    isKeptIfOmitted: true,
+    restarts: true,
+    help: "the server's configuration file (default: /etc/redis/redis.conf or /etc/valkey/valkey.conf)",
   },
   encrypt: {
     kind: 'switch',
@@ -164,10 +240,11 @@ const table = {
   strict: {
     kind: 'switch',
     isRecord: true,
-    requires: ['data'],
+    requires: ['data', 'database'],
+    isNested: true,
     insteadOfUnset: 'use --no-strict instead of --unset strict',
-    help: 'never write to the volume without its second copy: while that is unavailable, writes wait',
-    helpIfOff: 'continue with one copy if the other is lost (the default)',
+    help: 'never acknowledge a write that only one node has: while no second copy is available, no write succeeds',
+    helpIfOff: 'continue with one copy if the others are lost (the default)',
   },
   'fast-failover': {
     kind: 'duration',
@@ -332,6 +409,15 @@ export function withOptions(definition: Definition, source: Definition, keys: It
   const taken = new Set(keys);
   return mapOptions((key) => (taken.has(key) ? source : definition)[key]);
 }
+
+/** A database has TLS and no strict mode unless it says otherwise, so a definition omits those values. */
+export const withoutDefaults = (definition: Definition): Definition =>
+  definition.database === undefined
+    ? definition
+    : withOptions(definition, {}, [
+        ...(definition.tls === true ? (['tls'] as const) : []),
+        ...(definition.strict === false ? (['strict'] as const) : []),
+      ]);
 
 /** Whether no option of the definition contradicts this one. */
 export const fits = (definition: Definition, key: OptionKey): boolean =>

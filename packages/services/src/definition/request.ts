@@ -3,9 +3,19 @@ import { hidden, type VolumeProtection } from '@systole/cib';
 import type { Program } from '@systole/diagnostics/findings/programs';
 import { defined, sh, SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
+import { databaseKinds, type Parameters } from '../databases/kinds.ts';
 import { differingKeys, mapSecrets, withoutSecrets, wordsOf } from './differences.ts';
 import { declarationKeys } from './effects.ts';
-import { type Definition, flagOf, keysOf, mapOptions, type OptionKey, serviceOptions, withOptions } from './options.ts';
+import {
+  type Definition,
+  flagOf,
+  keysOf,
+  mapOptions,
+  type OptionKey,
+  serviceOptions,
+  withOptions,
+  withoutDefaults,
+} from './options.ts';
 import { ipOf, isSameIp, programKeys, programsOf, withPrograms } from './programs.ts';
 import type { LoadedService } from './stored.ts';
 import { checksAddressOf, isExclusive, meetsRequirement, ruleProblems } from './validation.ts';
@@ -27,6 +37,10 @@ export interface ServiceRequest {
   readonly named: ReadonlySet<OptionKey>;
   readonly storage?: StorageRequest;
   readonly protection?: VolumeProtection;
+  /** For a database: the parameters that the inspection of its server has found. */
+  readonly installation?: Parameters;
+  /** It comes from a whole definition, so each list is complete. */
+  readonly isWhole?: true;
 }
 
 /** Removes an option or, with `value`, one of its values. */
@@ -40,9 +54,12 @@ export const diskOn = ({ disks }: StorageRequest, node: string): string | undefi
 
 export const shellName = (key: OptionKey): string => `--${flagOf(key)}`;
 
+const nodeKeys = ['data-from', 'standby'] as const;
+
 const invalid = (text: string): SystoleError => new SystoleError('invalid', text);
 
 function volumeRequest(given: Definition): Pick<ServiceRequest, 'storage' | 'protection'> {
+  if (given.database !== undefined) return {};
   const { data: directories, disk = [], 'data-from': source, encrypt, strict } = given;
   const disks = disk.map((word) => {
     const [, node, path = ''] = /^(?:([^/=]+)=)?(.*)$/s.exec(word) ?? [];
@@ -91,6 +108,10 @@ function needRules(definition: Definition, given: readonly OptionKey[]): void {
 /** @throws SystoleError if the service cannot get from the one definition to the other. */
 function needPossible(name: string, current: Definition, wanted: Definition, named: readonly OptionKey[]): void {
   const given = named.filter((key) => wanted[key] !== undefined);
+  if (wanted.database !== undefined && wanted.database !== current.database)
+    throw refused(
+      `${name} exists, and is no ${databaseKinds[wanted.database].title} database. Choose another name, or remove it first (${sh`systole service remove ${name}`})`,
+    );
   // What a job or a companion cannot have is also refused if that is the part which the request names.
   needRules(wanted, [...new Set([...given, ...keysOf(wanted).filter(isExclusive)])]);
   for (const key of named.filter((one) => current[one] !== undefined && wanted[one] === undefined)) {
@@ -121,6 +142,12 @@ function changeRequest(
   // Another spelling of an address would restart it.
   const ip = source.ip?.map((one) => one.replace(/^[^/]+/, ipOf(current.ip?.find((old) => isSameIp(old, one)) ?? one)));
   const wanted = withOptions(current, { ...source, ...defined({ ip }) }, keys);
+  if (current.database !== undefined) {
+    // An omitted switch has its default.
+    const given = keys.filter((key) => wanted[key] !== undefined || serviceOptions[key].kind !== 'switch');
+    needPossible(name, current, withOptions(wanted, {}, keys.includes('data-from') ? [] : ['data-from']), given);
+    return { name, definition: withoutDefaults(wanted), named: new Set(keys) };
+  }
   needPossible(name, current, wanted, keys);
   const orphans = keysOf(wanted).filter((key) => meetsRequirement(current, key) && !meetsRequirement(wanted, key));
   const hasStorage = keys.includes('data') || keys.includes('disk');
@@ -142,10 +169,19 @@ export function wholeRequest(name: string, { stored, current }: LoadedService, d
   const hasStorage = [...declarationKeys, 'data' as const].some((key) => wanted[key] !== undefined);
   const isKept = (key: OptionKey): boolean =>
     wanted[key] === undefined &&
-    (serviceOptions[key].isRecord ? key !== 'data' : !hasStorage && declarationKeys.some((one) => one === key));
+    (current.database === undefined
+      ? serviceOptions[key].isRecord
+        ? key !== 'data'
+        : !hasStorage && declarationKeys.some((one) => one === key)
+      : serviceOptions[key].isKeptIfOmitted === true);
   const keys = differingKeys(stored, wanted).filter((key) => !isKept(key));
   const hasPrograms = programKeys.some((key) => keys.includes(key));
-  return changeRequest(name, current, wanted, hasPrograms ? [...new Set([...programKeys, ...keys])] : keys);
+  const named = hasPrograms ? [...new Set([...programKeys, ...keys])] : keys;
+  if (current.database === undefined) return changeRequest(name, current, wanted, named);
+  // The two options describe the nodes together.
+  const hasNodes = nodeKeys.some((key) => keys.includes(key));
+  const given = nodeKeys.filter((key) => hasNodes && wanted[key] !== undefined);
+  return { ...changeRequest(name, current, wanted, [...new Set([...named, ...given])]), isWhole: true };
 }
 
 /** A deleted line must not make a job run continuously, or a command run as root. @throws SystoleError `refused` */
@@ -202,8 +238,9 @@ export function partialRequest(
     (one) => (one.includes('/') ? undefined : current.ip?.find((old) => isSameIp(old, one))) ?? one,
   );
   const merged = { ...current, ...given, ...defined({ ip, env: given.env && { ...current.env, ...given.env } }) };
+  // The nodes of a database are chosen later, when its primary is known.
   needRules(
-    merged,
+    withOptions(merged, given, current.database === undefined ? [] : nodeKeys),
     keysOf(given).filter((key) => !isExclusive(key)),
   );
   // One declaration about the data replaces the others.

@@ -14,7 +14,18 @@ import {
   withPurpose,
 } from '@systole/cib';
 import type { Program } from '@systole/diagnostics/findings/programs';
-import { defined } from '@systole/kernel';
+import { defined, invariant } from '@systole/kernel';
+import { databaseKinds, type DatabaseName } from '../databases/kinds.ts';
+import { nodesOf } from '../databases/layout.ts';
+import {
+  addressConstraints,
+  cloneMeta,
+  type DatabaseFacts,
+  nodesConstraint,
+  serverDefaults,
+  serverOperations,
+  serverParameters,
+} from '../databases/resources.ts';
 import type { Defaults } from './defaults.ts';
 import { withNamedMounts } from './named-mounts.ts';
 import { type Part, type Values, valuesOf } from './effects.ts';
@@ -48,15 +59,18 @@ export interface Facts {
   readonly needs: readonly Dependency[];
   /** The constraints of `--with`. */
   readonly companion: readonly Constraint[];
+  readonly database?: DatabaseFacts | undefined;
 }
 
 export interface ServiceResources extends Layout {
   readonly top: Group | Clone;
   /** Keeps several addresses of a clone on one node. */
   readonly addressGroup: Group | undefined;
-  /** Makes the addresses of a clone follow its health check. */
+  /** Makes the addresses of a clone follow its health check, or its primary. */
   readonly colocation: Colocation | undefined;
-  /** The constraints of `--needs` and `--with`. */
+  /** Those between a primary and its addresses. */
+  readonly orders?: readonly Order[];
+  /** The constraints of `--needs` and `--with`, and that of a database's nodes. */
   readonly dependencies: readonly Constraint[];
   /** By ID. */
   readonly parts: ReadonlyMap<string, Part>;
@@ -86,7 +100,7 @@ const operation = (name: string, timeoutMs: number, interval = '0s'): Operation 
 function primitive(
   id: string,
   agent: AgentName | undefined,
-  monitor: Operation,
+  operations: readonly Operation[],
   ...values: readonly Values[]
 ): Primitive {
   const timeouts = values.flatMap((one) => Object.entries(one.timeouts ?? {}));
@@ -96,7 +110,7 @@ function primitive(
     ...defined({ agent }),
     parameters: setsOf(...values.map((one) => one.parameters)),
     meta: setsOf(...values.map((one) => one.meta)),
-    operations: { list: [...timeouts.map(([name, ms]) => operation(name, ms)), monitor] },
+    operations: { list: [...timeouts.map(([name, ms]) => operation(name, ms)), ...operations] },
     utilization: [],
   };
 }
@@ -123,19 +137,34 @@ function serverOf(definition: Definition, { id, mounts }: Server, part: Part): P
       'data-mounts': withNamedMounts(mounts, definition),
     },
   };
-  return primitive(id, program && agentOf(program, isJob), monitor, own, valuesOf(definition, part));
+  return primitive(id, program && agentOf(program, isJob), [monitor], own, valuesOf(definition, part));
 }
+
+type Database = readonly [DatabaseName, DatabaseFacts];
+
+const databaseServerOf = (definition: Definition, id: string, part: Part, [kind, facts]: Database): Primitive =>
+  primitive(
+    id,
+    ourAgent(databaseKinds[kind].agent),
+    serverOperations(kind),
+    { parameters: serverParameters(kind, definition, facts) },
+    valuesOf(definition, part),
+  );
 
 function addressOf(definition: Definition, id: string, address: string): Primitive {
   const [ip = '', prefix] = address.split('/');
   const own = {
     // An IPv6 floating address would otherwise become the source of its node's own connections.
     parameters: { ip, cidr_netmask: prefix, ...(ip.includes(':') && { preferred_lft: '0' }) },
-    meta: { ...(definition.stateless && { 'allow-duplicates': 'true', 'resource-stickiness': '100' }) },
-    timeouts: { start: addressTimeoutMs, stop: addressTimeoutMs },
+    meta: {
+      ...(definition.stateless && { 'allow-duplicates': 'true', 'resource-stickiness': '100' }),
+      // Two copies of the address of a database would split its writes.
+      ...(definition.database && { 'allow-duplicates': 'false' }),
+    },
+    ...(definition.database === undefined && { timeouts: { start: addressTimeoutMs, stop: addressTimeoutMs } }),
   };
   const monitor = operation('monitor', addressTimeoutMs, '10s');
-  return primitive(id, ourAgent('vip'), monitor, own, valuesOf(definition, { kind: 'address' }));
+  return primitive(id, ourAgent('vip'), [monitor], own, valuesOf(definition, { kind: 'address' }));
 }
 
 const group = (id: string, members: readonly Primitive[], ...meta: readonly Values['meta'][]): Group => ({
@@ -164,7 +193,7 @@ export function orderOf(name: string, { id, awaited }: Omit<Dependency, 'service
   return withPurpose(order, 'needs');
 }
 
-type Structure = Pick<ServiceResources, 'top' | 'addressGroup' | 'colocation'>;
+type Structure = Pick<ServiceResources, 'top' | 'addressGroup' | 'colocation' | 'orders'>;
 type Members = Pick<Layout, 'own' | 'addresses'>;
 
 /** The addresses start before the programs, which may bind to them. */
@@ -199,6 +228,23 @@ function hotStandby(
   return { top, addressGroup, colocation: colocation && withPurpose(colocation, 'address') };
 }
 
+function primaryWithStandbys(
+  [name, kind]: readonly [string, DatabaseName],
+  { own: [server], addresses }: Members,
+  meta: Values['meta'],
+  freeId: (base: string) => string,
+): Structure {
+  invariant(server !== undefined, 'a database has a server');
+  const addressGroup = addresses.length > 1 ? addressGroupOf(freeId(`${name}-ips`), name, addresses) : undefined;
+  const follower = addressGroup ?? addresses[0];
+  return {
+    top: { kind: 'clone', id: name, member: server, meta: setsOf(meta), parameters: [] },
+    addressGroup,
+    colocation: undefined,
+    ...(follower && addressConstraints(kind, [name, follower.id], freeId)),
+  };
+}
+
 /** @param freeId Chooses the ID of a group or a colocation. */
 export function resourcesOf(
   definition: Definition,
@@ -207,15 +253,25 @@ export function resourcesOf(
 ): ServiceResources {
   const { name, checked } = facts;
   const programs = programsOf(definition);
+  const database: Database | undefined = definition.database && facts.database && [definition.database, facts.database];
   const servers = facts.servers.map((server, index) => {
-    const [program, { id, defaults }] = [programs[index], server];
+    const [program, { id }] = [programs[index], server];
+    const defaults = database === undefined ? server.defaults : serverDefaults(...database);
     const part: Part = { kind: program?.kind ?? 'server', program, isChecked: id === checked, defaults };
-    return { part, resource: serverOf(definition, server, part) };
+    const resource = database ? databaseServerOf(definition, id, part, database) : serverOf(definition, server, part);
+    return { part, resource };
   });
   const own = servers.map(({ resource }) => resource);
   const addresses = facts.addresses.map((id, index) => addressOf(definition, id, definition.ip?.[index] ?? ''));
   const { meta } = valuesOf(definition, { kind: 'service' });
-  const structure = (definition.stateless ? hotStandby : onOneNode)(name, { own, addresses }, meta, freeId);
+  const structure = database
+    ? primaryWithStandbys(
+        [name, database[0]],
+        { own, addresses },
+        { ...cloneMeta(database[0], definition, database[1]), ...meta },
+        freeId,
+      )
+    : (definition.stateless ? hotStandby : onOneNode)(name, { own, addresses }, meta, freeId);
   const main = own.find(({ id }) => id === checked);
   return {
     ...structure,
@@ -224,7 +280,11 @@ export function resourcesOf(
     addresses,
     containers: [structure.top],
     check: metaOf(main, 'health-check'),
-    dependencies: [...facts.needs.map((one) => orderOf(name, one)), ...facts.companion],
+    dependencies: [
+      ...facts.needs.map((one) => orderOf(name, one)),
+      ...facts.companion,
+      ...(database ? [nodesConstraint(database[1].nodesId, name, nodesOf(definition))] : []),
+    ],
     parts: new Map([
       ...servers.map(({ resource, part }) => [resource.id, part] as const),
       ...addresses.map(({ id }) => [id, { kind: 'address' }] as const),

@@ -9,9 +9,13 @@ import {
   serviceDefinitionMetaName,
   type ServiceParts,
   shellWords,
+  unconditionalValues,
+  volumeNodesOf,
 } from '@systole/cib';
 import { defined, formatDuration, sh } from '@systole/kernel';
 import type { Draft } from '@systole/language/draft/draft';
+import { databaseKinds } from '../databases/kinds.ts';
+import { databaseOf, parametersOf } from '../databases/layout.ts';
 import { serviceNamed } from '../parts.ts';
 import { companionOf, guessedDefaults, readOptions, withoutDeclarations } from './adoption.ts';
 import type { Defaults } from './defaults.ts';
@@ -93,17 +97,34 @@ export function store(draft: Draft, definition: Definition, { name, servers }: F
     assign(draft, id, 'meta', serviceDefaultsMetaName, encodeDefaults(defaults) || undefined);
 }
 
+/** What the setup of a database without a stored definition has decided. Any other value counts as a manual edit. */
+function setupOptions(live: Definition, { database: facts }: Facts): Definition {
+  const selectors = live.database && facts && databaseKinds[live.database].selectors?.(facts.found);
+  const isOfSetup = (key: OptionKey): boolean =>
+    ['database', 'ip', 'nic'].includes(key) || serviceOptions[key].requires?.includes('database') === true;
+  return mapOptions((key) => selectors?.[key] ?? (isOfSetup(key) ? live[key] : undefined));
+}
+
 export function loadService(configuration: Configuration, service: ServiceParts): LoadedService {
   const layout = layoutOf(configuration, service);
-  const text = metaOf(layout.top, serviceDefinitionMetaName);
+  const database = databaseOf(layout);
+  const written = metaOf(layout.top, serviceDefinitionMetaName);
+  // A definition that does not name the database describes only some settings of its server.
+  const text =
+    database === undefined || decodeDefinition(written ?? '', {}).database === database ? written : undefined;
   const facts: Facts = {
     name: service.name,
     servers: layout.own.map((one) => ({
       id: one.id,
-      defaults: text === undefined ? guessedDefaults(layout, one) : decodeDefaults(one),
+      defaults: database ? {} : text === undefined ? guessedDefaults(layout, one) : decodeDefaults(one),
       mounts: metaOf(one, 'data-mounts'),
     })),
     checked: layout.main?.id,
+    database: database && {
+      found: parametersOf(layout.main),
+      nodesId: volumeNodesOf(configuration, { clone: service.name })?.id ?? `${service.name}-nodes`,
+      resourceDefaults: unconditionalValues(configuration.resourceDefaults),
+    },
     addresses: layout.addresses.map(({ id }) => id),
     companion: companionOf(configuration, service),
     needs: service.needs.flatMap(({ order: id, service: other, isSetting }) => {
@@ -114,7 +135,10 @@ export function loadService(configuration: Configuration, service: ServiceParts)
     }),
   };
   const live = readOptions(configuration, service);
-  const stored = withoutDeclarations(decodeDefinition(text ?? '', live), service);
+  const isAdopted = database !== undefined && text === undefined;
+  const stored = isAdopted
+    ? setupOptions(live, facts)
+    : withoutDeclarations(decodeDefinition(text ?? '', live), service);
   // An option has been edited if the resources read differently than they would with its stored value.
   const isUnedited = (key: OptionKey): boolean =>
     hasEffectOnValues(key) &&
@@ -122,7 +146,7 @@ export function loadService(configuration: Configuration, service: ServiceParts)
       isSameOption(stored, live, key) ||
       isSameOption(readValues(resourcesOf(withOptions(live, stored, [key]), facts)), live, key));
   const current = mapOptions((key) => (isUnedited(key) ? stored : live)[key]);
-  return { stored: text === undefined ? current : stored, current, isStored: text !== undefined, facts };
+  return { stored: text === undefined && !isAdopted ? current : stored, current, isStored: text !== undefined, facts };
 }
 
 /** The definition of a service as it runs, with its manual edits and its secrets. @throws SystoleError if there is no such service. */

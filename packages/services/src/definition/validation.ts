@@ -3,6 +3,7 @@ import { isLoopback } from '@systole/cib';
 import { fail, formatDuration, nearest, ok, parseDuration, type Result } from '@systole/kernel';
 import { unitName } from '@systole/ra';
 import { parseHealthCheck } from '@systole/ra/health-check-attribute';
+import { databaseKinds, hasOption } from '../databases/kinds.ts';
 import { cronProblem } from './cron.ts';
 import {
   type Definition,
@@ -15,6 +16,7 @@ import {
   type OptionValue,
   type ServiceOption,
   serviceOptions,
+  withoutDefaults,
 } from './options.ts';
 import { ipsOf, isSameIp, programsOf, withPrograms } from './programs.ts';
 
@@ -179,7 +181,7 @@ export const meetsRequirement = (definition: Definition, key: OptionKey): boolea
   serviceOptions[key].requires?.some((other) => definition[other] !== undefined) ?? true;
 
 /** A new data option replaces the one that it contradicts. These replace nothing. */
-export const isExclusive = (key: OptionKey): boolean => key === 'schedule' || key === 'with';
+export const isExclusive = (key: OptionKey): boolean => key === 'schedule' || key === 'with' || key === 'database';
 
 function scheduleProblems(definition: Definition): readonly string[] {
   const [program, other] = programsOf(definition);
@@ -190,6 +192,21 @@ function scheduleProblems(definition: Definition): readonly string[] {
   return [
     `requires a service unit, not ${program.value}${program.value.endsWith('.timer') ? ', which has its own schedule' : ''}`,
   ];
+}
+
+const isNetwork = (text: string): boolean =>
+  text.includes('/') && (isAddress(text) || /^(?:0\.0\.0\.0|::)\/0$/.test(text));
+
+function databaseProblem(definition: Definition, key: OptionKey): string | undefined {
+  const { database, standby = [], allow = [], cluster = '' } = definition;
+  if (database === undefined) return undefined;
+  if (!hasOption(database, key)) return `does not apply to ${databaseKinds[database].title}`;
+  if (key === 'standby' && standby.includes(definition['data-from'] ?? ''))
+    return 'must not list the node of data-from';
+  if (key === 'cluster' && !/^\d+\/[^/]+$/.test(cluster)) return 'must have the form VERSION/NAME, such as 15/main';
+  const wrong = allow.find((one) => !isNetwork(one) && one !== 'samenet' && (one !== 'none' || allow.length > 1));
+  if (key !== 'allow' || wrong === undefined) return undefined;
+  return `takes networks such as 10.0.0.0/24, samenet, or only none; found "${wrong}"`;
 }
 
 /** Checks the rules between options, for those in `given`. */
@@ -210,6 +227,7 @@ export function ruleProblems(
       ...(key === 'check' && stateless && checkedHost(check) !== '' && !isLoopback(checkedHost(check))
         ? [`must test each node's own instance, so use localhost instead of ${checkedHost(check)}`]
         : []),
+      ...[databaseProblem(definition, key) ?? []].flat(),
       ...(key === 'schedule' ? scheduleProblems(definition) : []),
       ...(key === 'disk' && (disk.length > 2 || diskNodes.size < disk.length)
         ? ['must name one disk on each of two nodes: specify DEVICE once, or NODE=DEVICE for each of them']
@@ -227,7 +245,15 @@ export function parseDefinition(value: unknown, source: Source = {}): Parsed {
   const { definition, problems } = parseOptions(value, source);
   // An option with an invalid value is missing from the definition, so the rules would mislead.
   if (problems.length > 0) return { definition, problems };
-  const cause = `specify ${nameOf('units')}, ${nameOf('commands')} or ${nameOf('compose')}`;
+  if (definition.database !== undefined) {
+    const cause = 'is required for a database';
+    const missing = definition.ip === undefined ? [{ option: 'ip', cause, text: `${nameOf('ip')} ${cause}` }] : [];
+    return {
+      definition: withoutDefaults(definition),
+      problems: [...missing, ...ruleProblems(definition, keysOf(definition), source)],
+    };
+  }
+  const cause = `specify ${nameOf('units')}, ${nameOf('commands')}, ${nameOf('compose')} or ${nameOf('database')}`;
   const programs = programsOf(definition);
   return {
     definition: withPrograms(definition, programs),

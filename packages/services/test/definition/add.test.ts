@@ -16,7 +16,7 @@ const textOf = (request: ServiceRequest, nodes: SurveyedNode[]): string => added
 
 describe('the command line of service add', () => {
   test.each([
-    ['shop', 'specify --unit, --command or --compose'],
+    ['shop', 'specify --unit, --command, --compose or --database'],
     ['shop --unit a --compose /b', '--compose contradicts --unit'],
     ['shop --command sleep 5', 'put a command with arguments in quotes'],
     ['1shop --unit a', 'invalid name'],

@@ -92,7 +92,14 @@ function lawful(given: Definition): Definition {
       );
 }
 
-const drafts = fc.record(Object.fromEntries(optionKeys.map((key) => [key, valuesOf(key)]))) as fc.Arbitrary<Definition>;
+/** `database.property.ts` covers the options of databases. */
+const programOptions = optionKeys.filter(
+  (key) => key !== 'database' && serviceOptions[key].requires?.join() !== 'database',
+);
+
+const drafts = fc.record(
+  Object.fromEntries(programOptions.map((key) => [key, valuesOf(key)])),
+) as fc.Arbitrary<Definition>;
 const definitions = drafts.map(lawful);
 
 /** A service cannot become stateless in place, and its data is never left undeclared. */

@@ -72,7 +72,7 @@ describe('the validation', () => {
       { commands: 'a', env: { A: null } },
       { option: 'env', item: 'A' },
     ],
-    [{ ip: '10.0.0.1' }, { option: undefined, cause: 'specify units, commands or compose' }],
+    [{ ip: '10.0.0.1' }, { option: undefined, cause: 'specify units, commands, compose or database' }],
     [null, { option: undefined }],
   ] as const)('reports %j', ([value, problem]) => expect(parseDefinition(value).problems).toMatchObject([problem]));
 

@@ -42,7 +42,7 @@ function refuseOtherOptions({ kind, name, address, parameters }: Database, optio
 function wantedParameters(context: Context, database: Database, offline: readonly string[], options: SetupOptions) {
   const { kind, resource, parameters } = database;
   const wantsTls = options['no-tls'] !== true;
-  if (!databaseKinds[kind].isTlsOptional || wantsTls === isOn(database, 'tls')) return {};
+  if (!('tls' in databaseKinds[kind].options) || wantsTls === isOn(database, 'tls')) return {};
   if (offline.length === 0)
     return { credentials: parameters['credentials'] ?? credentialsDirectory(resource), tls: String(wantsTls) };
   context.remark(
@@ -78,7 +78,7 @@ export async function planChange(
     context.remark(`warning: ${name} has no primary, so its servers were not compared; see "systole status"`);
     return { database: existing, primary, differences: [], setup: undefined, removed };
   }
-  const tls = databaseKinds[kind].isTlsOptional && { tls: String(options['no-tls'] !== true) };
+  const tls = 'tls' in databaseKinds[kind].options && { tls: String(options['no-tls'] !== true) };
   const surveyed = await askServers(context, { ...existing, parameters: { ...existing.parameters, ...tls } }, nodes);
   const source = serverOn(kind, surveyed, primary);
   const unavailable = surveyed.filter(({ node, server }) => server === undefined && !added.includes(node));

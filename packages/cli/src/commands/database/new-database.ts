@@ -37,7 +37,7 @@ const parametersFor = ({ kind, options }: Pick<SetupRequest, 'kind' | 'options'>
   ...defined({ config: options['server-config'] }),
   ...databaseKinds[kind].parameters,
   credentials: credentialsDirectory(resource),
-  ...(databaseKinds[kind].isTlsOptional && { tls: String(options['no-tls'] !== true) }),
+  ...('tls' in databaseKinds[kind].options && { tls: String(options['no-tls'] !== true) }),
 });
 
 /** The servers are stopped only if the cluster will start them again. */

@@ -66,7 +66,7 @@ function exportDatabase(
     nic: address.nic,
     ...(nodes.join() === clusterMembers(configuration).join() ? {} : { 'data-from': first, standby: others }),
     'server-config': kind !== 'redis' || /^(?:\/etc\/(redis|valkey)\/\1\.conf)?$/u.test(config) ? undefined : config,
-    'no-tls': (databaseKinds[kind].isTlsOptional && !isOn(database, 'tls')) || undefined,
+    'no-tls': ('tls' in databaseKinds[kind].options && !isOn(database, 'tls')) || undefined,
     strict: isOn(database, 'strict') || undefined,
   });
   return { values, omissions: manualEdits(configuration, { ...database, address }) };
