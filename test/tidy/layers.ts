@@ -54,7 +54,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
  */
 export const directories: Readonly<Record<string, readonly string[]>> = {
   admission: ['.', 'lint'],
-  cib: ['.', 'acl schema', 'xml', 'changes', 'secrets', 'configuration', 'options', 'rules', 'model secret-values'],
+  cib: ['.', 'acl schema', 'xml', 'copies', 'changes', 'secrets', 'configuration', 'options', 'rules', 'model secret-values'],
   cli: [
     '.',
     'prompt tree',

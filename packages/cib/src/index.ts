@@ -15,6 +15,7 @@ export {
   invertChange,
   isEqual,
   touchesConfiguration,
+  touchesCopies,
 } from './changes/change.ts';
 export type { Edit, Json } from './changes/edit.ts';
 export { changedElements } from './changes/changed-elements.ts';
@@ -158,6 +159,10 @@ export { escapeXml, type Output as XmlOutput, writeXml } from './xml/writer.ts';
 export { checkXPath, selectNodes } from './xml/xpath.ts';
 export { clusterStopAttribute, requestsClusterStop } from './configuration/cluster-stop.ts';
 export * from './configuration/jobs.ts';
+export * from '@systole/ra/copy-record';
+export { configuredValues, namesInConfiguration, recordInConfiguration } from './copies/configuration-form.ts';
+export * from './copies/keepers.ts';
+export * from './copies/records.ts';
 export * from './outcomes.ts';
 export type { JobRecord, JobRun, Procedure, ProcedureOutcome, Unmanaged } from './model/status.ts';
 export * from './changes/turn.ts';

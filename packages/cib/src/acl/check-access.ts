@@ -135,7 +135,7 @@ function refusedTo(
       // The procedure has no element that a permission could select.
       const takesTurn =
         accessRequest.type === 'change' &&
-        (['procedure', 'concurrent', 'outcomes', 'jobs', 'unmanaged'] as const).some(
+        (['procedure', 'concurrent', 'outcomes', 'jobs', 'copies', 'unmanaged'] as const).some(
           (field) => accessRequest.after.status[field] !== cib.status[field],
         );
       if (takesTurn && ![...rights.values()].every(({ write }) => write))

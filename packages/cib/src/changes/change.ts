@@ -44,7 +44,7 @@ export function invertChange(change: Change, base: CibVersion): Change {
 
 /**
  * Applies all edits atomically. Versions are not compared: an edit applies if its expected value is still present. The
- * epoch is incremented if the configuration changed, and the update count otherwise.
+ * epoch is incremented if the configuration or a record of current copies changed, and the update count otherwise.
  */
 export function applyChange(cib: Cib, change: Change): Result<Cib, readonly Conflict[]> {
   if (change.edits.length === 0) return ok(cib);
@@ -68,12 +68,21 @@ export function applyChange(cib: Cib, change: Change): Result<Cib, readonly Conf
     !areTurnsValid({ ...(document as unknown as Cib).status })
   )
     return fail([{ path: 'status.concurrent', expected: undefined, found: undefined }]);
-  const version = touchesConfiguration(change) ? afterConfigurationChange(cib.version) : afterStatusChange(cib.version);
+  const version = (raisesEpoch(change) ? afterConfigurationChange : afterStatusChange)(cib.version);
   return ok({ ...(document as unknown as Cib), version });
 }
 
 export const touchesConfiguration = (change: Change): boolean =>
   change.edits.some((edit) => edit.path[0] === 'configuration');
+
+export const touchesCopies = ({ edits }: Change): boolean =>
+  edits.some(({ path }) => path[0] === 'status' && path[1] === 'copies');
+
+/**
+ * Of two CIBs with the same rank, the higher epoch wins. A node without quorum keeps counting updates, so those would not protect an
+ * acknowledged record of current copies.
+ */
+const raisesEpoch = (change: Change): boolean => touchesConfiguration(change) || touchesCopies(change);
 
 /** Formats a path for messages: `configuration.resources[web].meta`. */
 export const formatPath = (path: Path): string =>
@@ -111,10 +120,13 @@ function compare(path: Path, before: Json | undefined, after: Json | undefined, 
 
 /**
  * An agent's class, provider and type are compared as one value. Otherwise two concurrent changes of the agent could
- * merge into one that neither operator chose. So is a procedure, so that only the run that has the turn can update it.
+ * merge into one that neither operator chose. So is a procedure, so that only the run that has the turn can update it, and a
+ * record of current copies.
  */
 const isWhole = (path: Path): boolean =>
-  path[0] === 'configuration' ? path.at(-1) === 'agent' : isProcedurePath(path);
+  path[0] === 'configuration'
+    ? path.at(-1) === 'agent'
+    : isProcedurePath(path) || (path.length === 3 && path[1] === 'copies');
 
 const isProcedurePath = (path: Path): boolean =>
   (path.length === 2 && path[1] === 'procedure') || (path.length === 3 && path[1] === 'concurrent');

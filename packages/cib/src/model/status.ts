@@ -1,4 +1,5 @@
 /** The part of the CIB that the cluster writes: the state of nodes, the operation history, and tickets. */
+import type { CopyRecord } from '@systole/ra/copy-record';
 import type { AttributeSet } from './attributes.ts';
 import type { AgentName } from './resources.ts';
 
@@ -13,6 +14,11 @@ export interface Status {
   readonly outcomes?: readonly ProcedureOutcome[];
   /** The records of the scheduled jobs, by primitive. They are stored on disk, and not exported as XML. */
   readonly jobs?: Readonly<Record<string, JobRecord>>;
+  /**
+   * Which copies of each replicated database are current, by primitive. The records are stored on disk, outlast their resources, and are not
+   * exported as XML. Read them with `copyRecordOf`.
+   */
+  readonly copies?: Readonly<Record<string, CopyRecord>>;
   /** What was unmanaged in the DC's last plan. Absent if nothing was. It is stored on disk, and not exported as XML. */
   readonly unmanaged?: Unmanaged;
 }

@@ -4,7 +4,7 @@
 export interface CibVersion {
   /** Incremented only manually, to make one copy take precedence over all others. */
   readonly adminEpoch: number;
-  /** Incremented by every configuration change, which also resets `updates` to 0. */
+  /** Incremented by every change of the configuration or of a record of current copies, which also resets `updates` to 0. */
   readonly epoch: number;
   /** Incremented by every status change. */
   readonly updates: number;

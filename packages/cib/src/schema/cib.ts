@@ -1,4 +1,5 @@
 /** Schema of the whole CIB, including the status section. */
+import { copyRequests, copyStates } from '@systole/ra/copy-record';
 import { Type } from 'typebox';
 import { attributeSets } from './attributes.ts';
 import { configuration } from './configuration.ts';
@@ -124,6 +125,12 @@ const jobRecord = object({
   runs: list(jobRun),
 });
 
+const copyRecord = object({
+  copies: Type.Record(Type.String(), words(...copyStates)),
+  requests: Type.Record(Type.String(), words(...copyRequests)),
+  details: Type.Record(Type.String(), text),
+});
+
 const header = object({
   validateWith: optional(text),
   featureSet: optional(text),
@@ -150,6 +157,7 @@ export const cib = object({
     concurrent: optional(Type.Record(word, procedure, { minProperties: 1, additionalProperties: false })),
     outcomes: optional(list(outcome)),
     jobs: optional(Type.Record(Type.String(), jobRecord)),
+    copies: optional(Type.Record(Type.String(), copyRecord)),
     unmanaged: optional(object({ resources: list(Type.String()), nodes: list(Type.String()) })),
   }),
 });

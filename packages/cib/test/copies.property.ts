@@ -1,0 +1,103 @@
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import {
+  applyChange,
+  type Cib,
+  type CopyRecord,
+  copyRecordOf,
+  diff,
+  emptyCib,
+  emptyCopyRecord,
+  statesOf,
+  withCopiesInConfiguration,
+  withCopiesInStatus,
+  withCopyRecord,
+  withCopyState,
+  withFirstCopy,
+} from '../src/index.ts';
+
+const nodes = ['n1', 'n2', 'n3'];
+const primitive = (id: string, type: string) =>
+  ({
+    kind: 'primitive',
+    id,
+    agent: { class: 'ocf', provider: 'systole', type },
+    parameters: [],
+    meta: [],
+    utilization: [],
+    operations: { list: [] },
+  }) as const;
+
+const unconverted: Cib = {
+  ...emptyCib,
+  configuration: {
+    ...emptyCib.configuration,
+    nodes: nodes.map((name) => ({ id: name, name, attributes: [], utilization: [] })),
+    resources: [primitive('cache', 'redis'), primitive('db', 'pgsql')],
+  },
+};
+
+const node = fc.constantFrom(...nodes);
+const requests = fc.dictionary(node, fc.constantFrom('promote', 'rejoin'), { noNullPrototype: true });
+const election = fc.record(
+  {
+    copies: fc.shuffledSubarray(nodes).map(statesOf),
+    requests,
+    details: fc.record({ term: fc.nat().map(String), ids: fc.constantFrom('', 'a,b') }, { noNullPrototype: true }),
+  },
+  { noNullPrototype: true },
+);
+const assignment = fc
+  .tuple(requests, fc.array(fc.tuple(node, fc.constantFrom('primary', 'current', 'outdated', 'held'))))
+  .map(([asked, states]) =>
+    states.reduce<CopyRecord>((record, [one, state]) => withCopyState(record, one, state), {
+      ...emptyCopyRecord,
+      requests: asked,
+    }),
+  );
+
+test('the last record is read back, wherever the cluster has stored it in the meantime', () => {
+  const move = fc.constantFrom(withCopiesInStatus, withCopiesInConfiguration, (cib: Cib) => cib);
+  fc.assert(
+    fc.property(fc.array(fc.tuple(election, assignment, move), { minLength: 1 }), (steps) => {
+      let cib = unconverted;
+      for (const [cache, db, moved] of steps) {
+        cib = moved(withCopyRecord(withCopyRecord(cib, 'cache', cache), 'db', db));
+        expect([copyRecordOf(cib, 'cache'), copyRecordOf(cib, 'db')]).toEqual([cache, db]);
+      }
+      expect(withCopiesInStatus(cib).configuration).toEqual(unconverted.configuration);
+    }),
+  );
+});
+
+test('no configuration changes a record that is in the status', () => {
+  fc.assert(
+    fc.property(election, election, assignment, assignment, (cache, otherCache, db, otherDb) => {
+      const cib = withCopiesInStatus(withCopyRecord(withCopyRecord(unconverted, 'cache', cache), 'db', db));
+      const { configuration } = withCopyRecord(withCopyRecord(unconverted, 'cache', otherCache), 'db', otherDb);
+      for (const after of [{ ...cib, configuration }, withCopiesInConfiguration({ ...cib, configuration })])
+        expect([copyRecordOf(after, 'cache'), copyRecordOf(after, 'db')]).toEqual([cache, db]);
+    }),
+  );
+});
+
+test('a CIB with a later record outranks one that has had any number of other status changes', () => {
+  const before = withCopiesInStatus(unconverted);
+  const after = applyChange(before, diff(before, withFirstCopy(before, 'db', 'n1')));
+  expect(after).toMatchObject({ value: { version: { epoch: before.version.epoch + 1 } } });
+});
+
+test('a change applies only to the record that its author has seen', () => {
+  const seen = withCopiesInStatus(withFirstCopy(unconverted, 'db', 'n1', ['n2', 'n3']));
+  const admitting = (one: string): Cib =>
+    withCopyRecord(seen, 'db', withCopyState(copyRecordOf(seen, 'db'), one, 'current'));
+  expect(applyChange(admitting('n2'), diff(seen, admitting('n3'))).ok).toBe(false);
+});
+
+test('a node that has been removed keeps no request, and no state that alone would allow its promotion', () => {
+  const record: CopyRecord = { copies: statesOf(['n1', 'n3']), requests: { n3: 'promote' }, details: {} };
+  const cib = withCopyRecord(withCopyRecord(withCopiesInStatus(unconverted), 'db', record), 'cache', record);
+  const after = { ...cib, configuration: { ...cib.configuration, nodes: cib.configuration.nodes.slice(0, 2) } };
+  expect(copyRecordOf(after, 'db')).toEqual({ ...emptyCopyRecord, copies: { n1: 'primary' } });
+  expect(copyRecordOf(after, 'cache')).toEqual({ ...record, requests: {} });
+});
