@@ -68,10 +68,11 @@ describe('health checks and role programs', skipIf(notHere), () => {
     writeFileSync(path('broken-n1'), '');
     await announced('FAULT', 'MASTER');
     await cluster.runsOn('address', 'n2', 'n1');
-    await shows('on n1, check ready failed: exit code 7: backend refused');
-    await shows('the program "master" failed on the change to MASTER with exit code 3: no route');
+    await shows('on n1, check ready failed: exit code 7');
+    await shows('the program "master" failed on the change to MASTER with exit code 3 (see ');
     const explanation = await lab.systole('n2', 'explain', 'address');
-    expect(explanation).toContain('check ready failed: exit code 7: backend refused');
+    expect(explanation).not.toContain('backend refused');
+    expect(explanation).toContain('check ready failed: exit code 7');
     expect(explanation).toContain('check settled is waiting for its up-delay of 60 s');
 
     await nextStep();

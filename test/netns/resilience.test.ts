@@ -69,9 +69,11 @@ describe('the resilience analysis', skipIf(notHere), () => {
     await lab.machine('n2').run('touch', '/run/broken');
     await lab.machine('n3').run('sh', '-c', 'echo stale >/run/web.conf');
     const failure = 'the standby check of web fails on n2: exit status 1: "syntax error in line 7"';
+    const published = 'the standby check of web fails on n2: exit status 1 (output: systole service logs web)';
     const moveTo = async (node: string) =>
       (await lab.trySystole('n1', ['--dry-run', 'resource', 'move', 'web', node])).stderr;
-    expect(await moveTo('n2')).toContain(`warning: web would move to n2, but ${failure}`);
+    expect(await moveTo('n2')).toContain(`warning: web would move to n2, but ${published}`);
+    expect(await lab.systole('n1', 'service', 'logs', 'web')).toContain('syntax error in line 7');
     expect(await moveTo('n3')).toContain('warning: web would move to n3, but /run/web.conf on n3 differs from n1');
     const standby = await lab.trySystole('n1', ['--dry-run', 'node', 'standby', 'n1', 'reboot']);
     expect(standby.stderr).toContain('warning: web would move to n');

@@ -371,7 +371,7 @@ export const queries = {
   restartCheck: { what: 'restartCheck', resource: 'pgsql' },
   version: { what: 'version', request: { version: '0123456789ab', node: 'n1', offset: 0, rehearsalFor: 'web' } },
   reload: { what: 'reload', request: { name: 'web', id: 'a', step: 'reload', nodes: ['n1'] } },
-  logs: { what: 'logs', resource: 'web', lines: 30 },
+  logs: { what: 'logs', resource: 'web', lines: 30, isOnlyChecks: true },
   standby: { what: 'standby' },
   events: { what: 'events', since: 1, topic: 'timeline' },
   files: { what: 'files', since: 1, topic: 'timeline' },

@@ -89,8 +89,12 @@ describe.for(Object.entries(samples))('a %s', ([, line]) => {
       fields,
     });
     const answers = [root.status(), one.client('bob').status(), root.getStatus({ output: false }), root.listEvents()];
-    const hasValue = (await Promise.all(answers)).map((answer) => JSON.stringify(answer).includes('made-up-value'));
-    expect(hasValue).toEqual([true, false, false, false]);
+    // Alerts, metrics and published facts are made from these.
+    const internal = [one.backend.status.current(), Promise.resolve(one.backend.node.incidentOf?.(resource) ?? {})];
+    const hasValue = (await Promise.all([...answers, ...internal])).map((answer) =>
+      JSON.stringify(answer).includes('made-up-value'),
+    );
+    expect(hasValue).toEqual([true, false, false, false, false, false]);
   });
 });
 

@@ -15,6 +15,8 @@ export interface ResourceLog {
   readonly at?: number;
   /** It is the output of a command of `service deploy`. */
   readonly isDeploy?: true;
+  /** It is what that check has printed when it last failed. */
+  readonly check?: 'health' | 'standby';
   /** Why it could not be read. */
   readonly problem?: string;
 }

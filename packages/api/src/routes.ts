@@ -410,9 +410,10 @@ export const routes = {
     summary: "Collect a resource's recent output from all members",
     permission: 'write',
     action: 'read the logs of resources',
-    parameters: parameters<{ resource: string; lines?: number }>({
+    parameters: parameters<{ resource: string; lines?: number; procedure?: boolean }>({
       resource: 'ID of a primitive, group or clone.',
       lines: 'Number of lines from each log; 30 by default.',
+      procedure: '`true` returns the logs as a procedure on this node has last read them, before its rollback.',
     }),
     response: json<ResourceLogs>(),
     timeoutMs: gatherTimeoutMs,

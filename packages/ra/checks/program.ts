@@ -2,15 +2,16 @@
 import { spawn } from 'node:child_process';
 import type { ProgramResult, RunOptions } from '../src/resident.ts';
 import { groupGone, stuckMembers, withDeadline } from './deadline.ts';
+import { keepOutput } from './kept-output.ts';
 import { timeoutReason } from './result.ts';
 
 export interface Exit {
   /** Undefined if the program could not be started, timed out or was killed. */
   readonly code: number | undefined;
-  /** The exit code or other outcome, and the last line of output. */
+  /** The exit code or other outcome. It quotes no output, because it becomes part of an exit reason. */
   readonly why: string;
   readonly hasTimedOut?: true;
-  /** The last line of output alone, if the program has exited. */
+  /** The last line of output. */
   readonly lastLine?: string;
 }
 
@@ -66,17 +67,20 @@ export function exitOf({ outcome, stdout, stderr, stuckPids }: ProgramResult, ti
   if (stuckPids !== undefined) return { code: undefined, why: stuckReason(timeoutMs), hasTimedOut: true };
   if (outcome.type === 'notStarted') return { code: undefined, why: outcome.message };
   const lastLine = (stderr.trim() || stdout.trim()).split('\n').at(-1)?.slice(0, lineMax) ?? '';
-  const explained = (ending: string): string => (lastLine === '' ? ending : `${ending}: ${lastLine}`);
-  if (outcome.type === 'exited') return { code: outcome.code, why: explained(`exit code ${outcome.code}`), lastLine };
-  const ending = outcome.type === 'timedOut' ? timeoutReason(timeoutMs) : `killed by ${outcome.signal}`;
-  return { code: undefined, why: explained(ending), ...(outcome.type === 'timedOut' && { hasTimedOut: true }) };
+  if (outcome.type === 'exited') return { code: outcome.code, why: `exit code ${outcome.code}`, lastLine };
+  const why = outcome.type === 'timedOut' ? timeoutReason(timeoutMs) : `killed by ${outcome.signal}`;
+  return { code: undefined, why, lastLine, ...(outcome.type === 'timedOut' && { hasTimedOut: true }) };
 }
 
-export const runProgram = async (
+export async function runProgram(
   argv: readonly string[],
   timeoutMs: number,
   environment: Readonly<Record<string, string>> = {},
-): Promise<Exit> => exitOf(await runLocally(argv, { timeoutMs, environment, killsChildren: true }), timeoutMs);
+): Promise<Exit> {
+  const exit = exitOf(await runLocally(argv, { timeoutMs, environment, killsChildren: true }), timeoutMs);
+  if (exit.code !== 0) keepOutput(process.env, exit.lastLine ?? '', (line) => process.stderr.write(`${line}\n`));
+  return exit;
+}
 
 /** Runs a child process. With a timeout, it has its own process group, so that its children are killed too. */
 export async function runLocally(argv: readonly string[], options: RunOptions): Promise<ProgramResult> {

@@ -1,7 +1,7 @@
 /** The commands in `checks/bin`, and how the checker treats a command's outcome. The service fault table runs them on real servers. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, statSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -48,6 +48,7 @@ function check(
     environment: {
       PATH: `${work}:/usr/bin:/bin`,
       HA_RSCTMP: work,
+      OCF_RESOURCE_INSTANCE: 'web:0',
       SYSTOLE_NODE: process.execPath,
       NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
       SYSTOLE_SOCKET: join(work, 'socket'),
@@ -67,17 +68,25 @@ test('a self-healing service counts as hung only while its check gets no respons
 });
 
 test.for([
-  ['echo degraded: the queue is long; exit 190', checkExitCode.degraded, 'the queue is long'],
-  ['echo unavailable: no license; exit 190', checkExitCode.degraded, 'unavailable: no license'],
-  ['echo 190 files are missing; exit 190', checkExitCode.failed, 'exit code 190: 190 files are missing'],
-  ['echo degraded: the queue is long; exit 1', checkExitCode.failed, 'exit code 1: degraded: the queue is long'],
+  ['echo degraded: the queue is long; exit 190', checkExitCode.degraded, 'the queue is long', ''],
+  ['echo unavailable: no license; exit 190', checkExitCode.degraded, 'unavailable: no license', ''],
+  ['echo 190 files are missing; exit 190', checkExitCode.failed, 'exit code 190', '190 files are missing\n'],
+  ['echo degraded: the queue is long; exit 1', checkExitCode.failed, 'exit code 1', 'degraded: the queue is long\n'],
 ] as const)(
   'avoiding a recovery takes both the exit code and the prefix: %s',
   slow,
-  async ([command, code, reason]) => {
-    expect(await check(command)).toMatchObject({ code, stderr: `ocf-exit-reason:${reason}\n` });
+  async ([command, code, reason, output]) => {
+    expect(await check(command)).toMatchObject({ code, stderr: `${output}ocf-exit-reason:${reason}\n` });
   },
 );
+
+test('the last line of a failing command is kept on its node until the check passes', slow, async () => {
+  const kept = join(work, 'health-check-web.log');
+  await check('echo login made-up-value; exit 1');
+  expect([readFileSync(kept, 'utf8'), statSync(kept).mode & 0o777]).toEqual(['login made-up-value\n', 0o600]);
+  await check('true');
+  expect(existsSync(kept)).toBe(false);
+});
 
 test.for([
   ['while :; do :; done', 'sleep 1; exit 28', checkExitCode.busy],

@@ -50,8 +50,8 @@ test.for([
 
 test.for([
   [{ run: 'test "a b" = \'a b\'' }, undefined],
-  [{ run: 'echo one; echo two; exit 7' }, 'exit code 7: two'],
-  [{ run: 'echo progress; echo error >&2; exit 2' }, 'exit code 2: error'],
+  [{ run: 'echo one; echo two; exit 7' }, 'exit code 7'],
+  [{ run: 'echo progress; echo error >&2; exit 2' }, 'exit code 2'],
   [{ run: 'sleep 30', timeout: '0.05' }, 'no answer in 50 ms'],
   [{ process: 'no-such-process' }, 'no process named no-such-process is running'],
   [{ link: 'nosuchlink0' }, 'interface nosuchlink0 does not exist'],

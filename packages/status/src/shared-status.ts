@@ -51,7 +51,8 @@ export class SharedStatus {
   /** Cached evaluations of single resources, all from the same CIB. */
   #places: { readonly cib?: Cib; readonly byName: Map<string, CachedReading> } = { byName: new Map() };
   readonly #budget: TimeBudget;
-  #nextReport: Promise<StatusReport> | undefined;
+  /** By `hasOutput`. */
+  readonly #nextReports = new Map<boolean, Promise<StatusReport>>();
 
   constructor(sources: StatusSources, events: EventSource) {
     this.#sources = sources;
@@ -71,15 +72,19 @@ export class SharedStatus {
   }
 
   /** All waiting callers receive the same object. */
-  current(): Promise<StatusReport> {
-    return (this.#nextReport ??= this.ready().then(() => {
-      this.#nextReport = undefined;
-      return this.report();
-    }));
+  current({ hasOutput = false } = {}): Promise<StatusReport> {
+    return this.#nextReports.getOrInsertComputed(hasOutput, async () => {
+      await this.ready();
+      this.#nextReports.delete(hasOutput);
+      return this.report({ hasOutput });
+    });
   }
 
-  /** Computes the status immediately, regardless of cost. For agents, on which a failover may be waiting. With `hasOutput`, it quotes failed operations. */
-  report({ hasOutput = true } = {}): StatusReport {
+  /**
+   * Computes the status immediately, regardless of cost. For agents, on which a failover may be waiting. Only with `hasOutput` does it
+   * quote failed operations, so that no alert, metric or published fact can. Only a caller who may read logs gets that.
+   */
+  report({ hasOutput = false } = {}): StatusReport {
     const bare = this.#bare();
     const facts = { ...this.#facts(), ...(!hasOutput && { outputOf: () => undefined }) };
     const report = this.#explained(bare, facts, servicesWithData(this.#sources.node.cib, bare.resources));

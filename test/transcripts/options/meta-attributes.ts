@@ -68,6 +68,7 @@ const dialled =
 const standbyResults: Scenario = async (setting) => {
   const { cib } = cluster(web(meta(setting)));
   const checks = new LocalStandbyChecks({
+    agentState: undefined,
     self: 'n1',
     cib: () => cib,
     present: () => present,

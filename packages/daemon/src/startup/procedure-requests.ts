@@ -5,6 +5,7 @@ import type { NodeRequest } from '@systole/node';
 import type { Reply, Request } from '@systole/procedures/driven-requests';
 import { unpackAnswers } from '../host/answers/unpack-answers.ts';
 import type { Backend } from '../http/request/backend.ts';
+import { keepProcedureLogs } from '../http/request/procedure-logs.ts';
 
 type Sources = Pick<Backend, 'request' | 'predict' | 'answers' | 'node' | 'wall' | 'timeZone'>;
 type Question = Extract<NodeRequest, { type: 'gather' }>['question'];
@@ -27,7 +28,9 @@ export async function fulfil(sources: Sources, wanted: Request): Promise<Reply> 
     }
     case 'logs': {
       const parts = (await gather(sources, { what: 'logs', resource: wanted.resource, lines: wanted.lines })) ?? [];
-      return { logs: parts.flatMap(({ node, logs = [] }) => logs.map((log) => ({ node, ...log }))) };
+      const all = parts.flatMap(({ node, logs = [] }) => logs.map((log) => ({ node, ...log })));
+      keepProcedureLogs(sources.node, wanted.resource, all);
+      return { logs: all };
     }
     case 'cleanUp':
       for (const target of wanted.targets)

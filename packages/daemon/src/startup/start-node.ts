@@ -230,6 +230,7 @@ export async function startNode(
   const standbyChecks = new LocalStandbyChecks({
     ...member,
     environment: { SYSTOLE_AGENTS: places.own },
+    agentState: places.agentState,
     key: async () => fileDigestKey((await readKeys(configuration.key))[0] as ClusterKey),
     launch,
   });

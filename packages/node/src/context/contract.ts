@@ -141,7 +141,7 @@ export type ClusterQuery =
   | { readonly what: 'console'; readonly notice: ConsoleNotice }
   | { readonly what: 'remote'; readonly node: string; readonly server: string; readonly port: number }
   | { readonly what: 'events' | 'files' | 'inputs'; readonly since: number; readonly topic?: HistoryTopic }
-  | { readonly what: 'logs'; readonly resource: string; readonly lines: number }
+  | { readonly what: 'logs'; readonly resource: string; readonly lines: number; readonly isOnlyChecks?: true }
   | { readonly what: 'service'; readonly request: ServiceSurveyRequest }
   | { readonly what: 'replicationLogin'; readonly request: ReplicationLoginRequest }
   | { readonly what: 'restartCheck'; readonly resource: string }

@@ -21,8 +21,8 @@ import type { Envelope } from './submissions.ts';
 
 /** Validates a query. Returns undefined if it is malformed or comes from a release with queries that this one lacks. */
 export function readClusterQuery(question: unknown): ClusterQuery | undefined {
-  const { what, since, topic, transition, orders, notice, node, server, port, resource, lines, request } = (question ??
-    {}) as Partial<Record<string, unknown>>;
+  const { what, since, topic, transition, orders, notice, node, server, port, resource, lines, request, isOnlyChecks } =
+    (question ?? {}) as Partial<Record<string, unknown>>;
   if (what === 'input')
     return typeof transition === 'string' && /^tr_[\w-]{1,64}$/.test(transition) ? { what, transition } : undefined;
   if (what === 'likeness' || what === 'directors' || what === 'standby' || what === 'probes') return { what };
@@ -33,7 +33,7 @@ export function readClusterQuery(question: unknown): ClusterQuery | undefined {
   if (what === 'logs') {
     const count = Number(lines);
     const isSound = typeof resource === 'string' && Number.isInteger(count) && count >= 1 && count <= logLinesMax;
-    return isSound ? { what, resource, lines: count } : undefined;
+    return isSound ? { what, resource, lines: count, ...(isOnlyChecks === true && { isOnlyChecks }) } : undefined;
   }
   if (what === 'restartCheck') return typeof resource === 'string' ? { what, resource } : undefined;
   if (what === 'takeover') {

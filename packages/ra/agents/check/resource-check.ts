@@ -7,6 +7,7 @@ import type { HealthCheckJob } from '../../src/health-check.ts';
 import type { AgentAnswer, AgentCall, ResidentAgent } from '../../src/resident.ts';
 import { type ParsedHealthCheck, parseHealthCheck } from '../../checks/attribute.ts';
 import { checkExitCode } from '../../checks/exit-codes.ts';
+import { keepOutput } from '../../checks/kept-output.ts';
 import { perform } from '../../checks/perform.ts';
 import { exitOf } from '../../checks/program.ts';
 import { bad, type CheckResult, good, timedOut } from '../../checks/result.ts';
@@ -64,6 +65,8 @@ class ResourceCheck {
   readonly #operationEnd: number;
   readonly #deadline: number;
   #sockets: Socket[] = [];
+  /** The last line that a failing command has printed. */
+  #output = '';
 
   constructor(call: AgentCall, job: HealthCheckJob, parsed: Exclude<ParsedHealthCheck, { kind: 'invalid' }>) {
     this.#call = call;
@@ -81,7 +84,11 @@ class ResourceCheck {
     };
     this.#call.signal.addEventListener('abort', close);
     try {
-      return await (this.#job.waits ? this.#waitUntilReady() : this.#checkOnce());
+      const answer = await (this.#job.waits ? this.#waitUntilReady() : this.#checkOnce());
+      const output = answer.code === 0 ? '' : this.#output;
+      if (output !== '') this.#call.log(output);
+      if (this.#parsed.kind === 'command') keepOutput(this.#call.environment, output, this.#call.log);
+      return answer;
     } finally {
       close();
     }
@@ -137,6 +144,7 @@ class ResourceCheck {
     const { code, why, lastLine = '', hasTimedOut: isTimeout } = exitOf(result, timeoutMs);
     if (code === degradedReport.code && degradedReport.prefix.test(lastLine))
       return { ...good, degraded: lastLine.replace(degradedReport.prefix, '') };
+    if (code !== 0 && lastLine !== '') this.#output = lastLine;
     return code === 0
       ? good
       : { ...(isTimeout === true ? timedOut : bad)(why), commandMs: performance.now() - beganMs };

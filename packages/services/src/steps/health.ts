@@ -1,7 +1,7 @@
 /** Waits until the cluster has started a new or changed service by itself, and explains a failure. */
 import { configuredNames, digestOf, reasonCodes } from '@systole/cib';
 import { defined, SystoleError } from '@systole/kernel';
-import { type Failure, progressOf } from '@systole/procedures/driven-record';
+import type { Failure } from '@systole/procedures/driven-record';
 import type { Reply } from '@systole/procedures/driven-requests';
 import { done, isSettled } from '@systole/procedures/driven-steps';
 import { nodesOf, problemsOf } from './copies.ts';
@@ -20,8 +20,6 @@ export interface Startup {
 /** An idle cluster may not have seen the change yet. */
 const idleMs = 5000;
 const logLines = 15;
-/** The logs are stored with the procedure, whose size is limited. */
-const logsMax = 2;
 
 /** A failure that only the cluster's status can explain. */
 const notStarted = (name: string): Failure => ({
@@ -124,7 +122,7 @@ type LogEnds = NonNullable<ServiceMemory['logEnds']>;
 export const logEndsOf = (logs: Logs): LogEnds =>
   Object.fromEntries(
     logs
-      .filter(({ lines, isDeploy }) => !hasTimestamps(lines) && !isDeploy)
+      .filter(({ lines, isDeploy, check }) => !hasTimestamps(lines) && !isDeploy && check === undefined)
       .map(({ node, source, lines }) => [`${node} ${source}`, fingerprints(lines)] as const),
   );
 
@@ -149,15 +147,14 @@ export const markingLogs = (name: string): ServiceAction => ({
     reply === undefined ? logsOf(name) : { ...done, memory: { logEnds: logEndsOf(reply.logs ?? []) } },
 });
 
-/** Older lines are left out, because they describe an earlier release. */
+/** The daemon keeps the reply for the command, because the memory is replicated. Older lines describe an earlier release. */
 export const readingLog = (name: string): ServiceAction => ({
   text: `reading the log of ${name}`,
   decide: ({ procedure, memory, reply }) => {
     if (reply === undefined) return logsOf(name);
-    const node = progressOf(procedure)?.rollback?.node;
-    const since = memory.roll?.current?.at ?? procedure.startedAt * 1000;
-    // The memory is replicated, and the output of a release's commands must stay on its node.
-    const logs = (reply.logs ?? []).filter(({ isDeploy }) => !isDeploy);
-    return { ...done, memory: { logs: logsSince(logs, node, since, memory.logEnds).slice(-logsMax) } };
+    return {
+      ...done,
+      memory: { readLog: { service: name, since: memory.roll?.current?.at ?? procedure.startedAt * 1000 } },
+    };
   },
 });

@@ -55,7 +55,9 @@ export interface ServiceMemory extends RolloutMemory {
   readonly undoing?: string;
   /** By node and source, the last lines of each log that has no timestamps. */
   readonly logEnds?: Readonly<Record<string, readonly string[]>>;
-  /** What the service has logged on the node where it failed. */
+  /** The service whose logs were read after a failure, and the time from which they matter. */
+  readonly readLog?: { readonly service: string; readonly since: number };
+  /** What the service has logged on the node where it failed. It is never stored: the command adds it from its daemon. */
   readonly logs?: readonly { readonly source: string; readonly lines: readonly string[] }[];
 }
 

@@ -12,7 +12,7 @@ import { callingJob } from '../../host/calling-job.ts';
 import type { Context } from '../../shell/context.ts';
 import { onInterrupt } from '../../shell/interrupt.ts';
 import { executeOn, hostOf, startRun } from '../../shell/procedure.ts';
-import { announce } from './report.ts';
+import { announce, withFailureLogs } from './report.ts';
 
 interface Watcher {
   /** Receives the announced steps, and those of a rollback. Without it, all steps are shown on a terminal. */
@@ -93,7 +93,7 @@ export async function runService(
     await executeOn(host, begin(run, { ...claim, ...defined({ caller }) }));
     return await executeOn(host, watchOrCancel(run, run.options.runId));
   };
-  const result = await execute().finally(stopListening);
+  const result = await withFailureLogs(context, await execute().finally(stopListening));
   const { rollback, isCancelled } = result;
   const isInterrupted = rollback !== undefined && isCancelled === true && interrupts > 0 && rollback.node === undefined;
   return isInterrupted ? { ...result, rollback: { ...rollback, cause: 'interrupted', code: 'failed' } } : result;

@@ -1,4 +1,5 @@
 /** Output that the `service` commands share. */
+import type { ResourceLog } from '@systole/api';
 import { reasonCodes, type ServiceParts } from '@systole/cib';
 import type { Snapshot } from '@systole/diagnostics/outcome/verdict';
 import { unspecific } from '@systole/diagnostics/outcome/wanted-state';
@@ -30,7 +31,28 @@ export async function markLog(
   return async () => paragraphs(node, logsSince(await read(), node, since, ends));
 }
 
-/** What the commands of a release have printed on a node since a time, as a paragraph to append to an error. */
+/** Adds the logs that the daemon has read before it rolled the procedure back. */
+export async function withFailureLogs(
+  { client }: Context,
+  progress: Progress<ServiceMemory>,
+): Promise<Progress<ServiceMemory>> {
+  const { rollback, memory } = progress;
+  if (memory?.readLog === undefined) return progress;
+  const { service, since } = memory.readLog;
+  const { logs = [] } =
+    (await client.getResourceLogs({ resource: service, procedure: true }).catch(ignoreRequestError)) ?? {};
+  const own = logsSince(
+    logs.filter((log) => !isOfRollout(log)),
+    rollback?.node,
+    since,
+    memory.logEnds,
+  );
+  return { ...progress, memory: { ...memory, logs: own } };
+}
+
+const isOfRollout = ({ isDeploy, check }: ResourceLog): boolean => isDeploy === true || check === 'standby';
+
+/** What the commands of a release, or a standby check, have printed on a node since a time, as a paragraph to append to an error. */
 export async function deployOutput(
   { client }: Context,
   name: string,
@@ -40,7 +62,7 @@ export async function deployOutput(
   if (node === undefined) return '';
   const { logs = [] } =
     (await client.getResourceLogs({ resource: name, lines: logLines }).catch(ignoreRequestError)) ?? {};
-  const own = logs.filter((log) => log.isDeploy && log.node === node && (log.at ?? since) >= since);
+  const own = logs.filter((log) => isOfRollout(log) && log.node === node && (log.at ?? since) >= since);
   return paragraphs(node, own);
 }
 

@@ -77,7 +77,7 @@ export async function runRollout(
       ...lost.map(({ name }) => `${name} undoes its part when it returns.`),
       ...aboutOnce(result, await context.client.cib(), plan),
     ];
-    const failedOn = plan.kind === 'release' ? result.rollback.node : undefined;
+    const failedOn = result.rollback.node;
     const outputs = await Promise.all(
       plansOf(plan).map(({ service }) => deployOutput(context, service, failedOn, since)),
     );

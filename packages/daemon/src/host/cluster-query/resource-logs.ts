@@ -15,7 +15,7 @@ import {
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { printable } from '@systole/kernel';
 import { runFile } from '@systole/machine/system/run-file';
-import { type AgentPlaces, driverPath } from '@systole/ra';
+import { type AgentPlaces, checkKinds, checkOutputPath, driverPath } from '@systole/ra';
 import { releaseLogName, releaseSteps } from '@systole/services/versions/rollouts';
 import { type LoggingService, loggingServices, type LogSource } from '@systole/status/log-sources';
 import { EnvironmentSecrets, relatedUnits } from '../resources/environment-secrets.ts';
@@ -30,6 +30,8 @@ const lineLengthMax = 1000;
 interface LogRequest {
   readonly resource: string;
   readonly lines: number;
+  /** Only the output of failed checks is needed. */
+  readonly isOnlyChecks?: true;
 }
 
 interface Site {
@@ -43,9 +45,17 @@ interface Site {
   readonly state: string;
 }
 
+interface Wanted {
+  readonly source: LogSource;
+  readonly about?: Partial<Pick<ResourceLog, 'source' | 'isDeploy' | 'check'>>;
+}
+
 type Output = Pick<ResourceLog, 'lines' | 'at'>;
 
-export async function resourceLogs({ resource, lines }: LogRequest, site: Site): Promise<readonly ResourceLog[]> {
+export async function resourceLogs(
+  { resource, lines, isOnlyChecks }: LogRequest,
+  site: Site,
+): Promise<readonly ResourceLog[]> {
   const configured = echoesInHistory(site.cib, site.earlier);
   const services = loggingServices(
     site.cib,
@@ -54,13 +64,23 @@ export async function resourceLogs({ resource, lines }: LogRequest, site: Site):
     site.present,
     site.places.inherited?.['SYSTOLE_LOG_DIRECTORY'],
   );
-  const deployLogs = releaseSteps
-    .map((step): LogSource => ({ file: join(site.state, releaseLogName(resource, step)) }))
-    .filter((source) => existsSync(describe(source)));
+  const deployLogs = releaseSteps.map((step): Wanted => ({
+    source: { file: join(site.state, releaseLogName(resource, step)) },
+    about: { isDeploy: true },
+  }));
+  const checkLogs = ({ resource: id }: LoggingService): readonly Wanted[] =>
+    checkKinds.map((check) => ({
+      source: { file: checkOutputPath(site.places.agentState, id, check) },
+      about: { check, source: `the last failure of the ${check} check` },
+    }));
+  const exists = ({ source }: Wanted): boolean => existsSync(describe(source));
+  const wanted = (service: LoggingService, index: number): readonly Wanted[] => [
+    ...(isOnlyChecks ? [] : service.sources.map((source) => ({ source }))),
+    ...[...(index === 0 && !isOnlyChecks ? deployLogs : []), ...checkLogs(service)].filter(exists),
+  ];
   const logs = services.flatMap((service, index) =>
-    [...service.sources, ...(index === 0 ? deployLogs : [])].map(async (source): Promise<readonly ResourceLog[]> => {
-      const isDeploy = deployLogs.includes(source);
-      const about = { resource: service.resource, source: describe(source), ...(isDeploy && { isDeploy }) };
+    wanted(service, index).map(async ({ source, about: more }): Promise<readonly ResourceLog[]> => {
+      const about = { resource: service.resource, source: describe(source), ...more };
       try {
         const output = await read(source, service, lines, site.places);
         if (output.lines.length === 0) return [];

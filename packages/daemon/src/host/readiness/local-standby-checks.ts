@@ -1,14 +1,18 @@
 /** Runs this member's standby checks when another member asks for them. The commands come from its own copy of the CIB. */
 import { subtle } from 'node:crypto';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StandbyReport, StandbyResult } from '@systole/api';
-import { type Cib, echoesIn, withoutCredentials } from '@systole/cib';
+import { type Cib, configuredNames, echoesIn, withoutCredentials } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import type { ProcessEnded } from '@systole/kernel';
 import type { Launch } from '@systole/linux/processes/launch';
 import { ProcessRunner } from '@systole/linux/processes/process-runner';
 import { type DigestCache, FileScan } from '@systole/machine/survey/file-facts';
 import { configuredServices, mountedDirectories } from '@systole/machine/units/configured-services';
+import { checkOutputPath } from '@systole/ra';
+import { quotingOutput, referringToOutput } from '@systole/status/standby/check-output';
 import { checksOn, type ConfiguredCheck } from '@systole/status/standby/configured-checks';
 import { sharedRuns } from '../runtime/shared-runs.ts';
 
@@ -18,7 +22,6 @@ const commandTimeoutMs = 20_000;
 const replyWithinMs = 5000;
 /** A round that takes longer than this is stuck on storage, unless it has very many slow commands. */
 const roundTimeoutMs = 300_000;
-const quotedCharactersMax = 400;
 
 export interface LocalCheckParts {
   readonly self: string;
@@ -27,8 +30,15 @@ export interface LocalCheckParts {
   /** The key of the digests, which changes with the cluster key. */
   readonly key: () => Promise<{ readonly id: number; readonly secret: Uint8Array<ArrayBuffer> }>;
   readonly launch: Launch;
+  /** The directory for the output of the commands that fail, as in `AgentPlaces`. */
+  readonly agentState: string | undefined;
   readonly environment?: Readonly<Record<string, string>>;
   readonly commandTimeoutMs?: number;
+}
+
+interface CommandFailure {
+  readonly ending: string;
+  readonly lines: readonly string[];
 }
 
 export class LocalStandbyChecks {
@@ -58,12 +68,19 @@ export class LocalStandbyChecks {
     return { keyId: this.#latest?.keyId ?? 0, results: [{ resource, primitives, isRunning, failure }] };
   }
 
-  /** Runs the commands of these primitives now, even if they are running here, and describes the failures. Undefined if they have none. */
-  async commandFailures(ids: readonly string[]): Promise<readonly string[] | undefined> {
+  /**
+   * Runs the commands of these primitives now, even if they are running here, and describes the failures. Undefined if they have none.
+   * With `hasOutput`, the descriptions are only for a caller who may read logs.
+   */
+  async commandFailures(ids: readonly string[], { hasOutput = false } = {}): Promise<readonly string[] | undefined> {
     const own = this.#recentChecks().filter(({ primitives }) => primitives.some((id) => ids.includes(id)));
     const failures: (string | undefined)[] = [];
-    for (const command of new Set(own.flatMap((one) => one.command ?? [])))
-      failures.push(await this.#failureOf(command));
+    for (const [command, [check]] of Map.groupBy(own, (one) => one.command)) {
+      if (command === undefined || check === undefined) continue;
+      const failure = await this.#failureOf(command);
+      const text = failure && (await this.#recorded(check, failure));
+      failures.push(hasOutput && text !== undefined ? quotingOutput(text, failure?.lines ?? []) : text);
+    }
     return failures.length === 0 ? undefined : failures.filter((text) => text !== undefined);
   }
 
@@ -91,7 +108,7 @@ export class LocalStandbyChecks {
       nodeNames: cib().configuration.nodes.map(({ name }) => name),
       previous: key.id === this.#latest?.keyId ? this.#digests : new Map(),
     });
-    const failures = new Map<string, string | undefined>();
+    const failures = new Map<string, CommandFailure | undefined>();
     const results: StandbyResult[] = [];
     for (const check of checksOn(self, cib(), present())) {
       const { command, isHotStandby = false, paths, excluded = [], ...result } = check;
@@ -99,7 +116,8 @@ export class LocalStandbyChecks {
       if (paths !== undefined) results.push({ ...result, ...(await filesOf(scan, paths, excluded)) });
       if (command === undefined || (result.isRunning && !isHotStandby)) continue;
       if (!failures.has(command)) failures.set(command, await this.#failureOf(command));
-      const text = failures.get(command);
+      const failure = failures.get(command);
+      const text = failure && (await this.#recorded(check, failure));
       if (text === undefined) results.push(result);
       else if (result.isRunning) results.push({ ...result, restartFailure: text });
       else results.push({ ...result, failure: { kind: 'command', text } });
@@ -110,7 +128,23 @@ export class LocalStandbyChecks {
     return this.#latest;
   }
 
-  async #failureOf(command: string): Promise<string | undefined> {
+  /** Keeps the output on this node, and returns a description that may be published. */
+  async #recorded(
+    { resource, primitives: [first = resource] }: ConfiguredCheck,
+    { ending, lines }: CommandFailure,
+  ): Promise<string> {
+    if (lines.length === 0) return ending;
+    const path = checkOutputPath(this.#parts.agentState, first, 'standby');
+    try {
+      await mkdir(dirname(path), { recursive: true });
+      await writeFile(path, `${lines.join('\n')}\n`, { mode: 0o600 });
+    } catch (error) {
+      return `${ending}, and its output cannot be saved: ${(error as Error).message}`;
+    }
+    return referringToOutput(ending, configuredNames(this.#parts.cib().configuration).serviceOf(resource));
+  }
+
+  async #failureOf(command: string): Promise<CommandFailure | undefined> {
     const timeoutMs = this.#parts.commandTimeoutMs ?? commandTimeoutMs;
     const id = String(++this.#commands);
     const { outcome, stdout, stderr } = await new Promise<ProcessEnded>((resolve) => {
@@ -131,8 +165,7 @@ export class LocalStandbyChecks {
     if (outcome.type === 'exited' && outcome.code === 0) return undefined;
     const masked = withoutCredentials(`${stderr}\n${stdout}`, echoesIn(this.#parts.cib().configuration));
     const lines = masked.split('\n').filter((line) => line.trim() !== '');
-    const output = lines.join('; ').slice(0, quotedCharactersMax);
-    return `${describeEnd(outcome, timeoutMs)}${output === '' ? '' : `: "${output}"`}`;
+    return { ending: describeEnd(outcome, timeoutMs), lines };
   }
 }
 

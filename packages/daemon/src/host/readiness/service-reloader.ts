@@ -67,14 +67,14 @@ export class ServiceReloader {
   /** Undefined while the step is in progress, or if it is not for this member. */
   async reply(request: ServiceReloadRequest): Promise<ReloadResult | undefined> {
     if (!request.nodes.includes(this.#parts.self)) return undefined;
-    return await this.#steps.reply(request.id, () => this.run(request));
+    return await this.#steps.reply(request.id, () => this.run(request, { hasOutput: true }));
   }
 
-  /** Runs the step on this member, after the earlier steps of its service. */
-  run(request: ServiceReloadRequest): Promise<ReloadResult> {
+  /** Runs the step on this member, after the earlier steps of its service. With `hasOutput`, the result must not be stored. */
+  run(request: ServiceReloadRequest, { hasOutput = false } = {}): Promise<ReloadResult> {
     const { name } = request;
     const step: Promise<ReloadResult> = (this.#last.get(name) ?? Promise.resolve())
-      .then(() => this.#run(request))
+      .then(() => this.#run(request, hasOutput))
       .catch((error: unknown) => ({ problems: [(error as Error).message], units: [], unsupported: [] }))
       .then((result) => {
         if (this.#last.get(name) === step) this.#last.delete(name);
@@ -116,10 +116,11 @@ export class ServiceReloader {
     return true;
   }
 
-  async #run({ name, step }: ServiceReloadRequest): Promise<ReloadResult> {
+  async #run({ name, step }: ServiceReloadRequest, hasOutput: boolean): Promise<ReloadResult> {
     const { standbyChecks } = this.#parts;
     const { servers, services, units, unsupported } = await this.reloadableUnits(name);
-    if (step === 'check') return { problems: (await standbyChecks.commandFailures(servers)) ?? [], units, unsupported };
+    if (step === 'check')
+      return { problems: (await standbyChecks.commandFailures(servers, { hasOutput })) ?? [], units, unsupported };
     const workers = new Map(await Promise.all(units.map(async (unit) => [unit, await workersOf(unit)] as const)));
     const observable = [...workers].filter(([, pids]) => pids.size > 0);
     const failures = await this.#reload(units, services);

@@ -156,7 +156,7 @@ export class CallerAccess {
   async currentStatus(): Promise<StatusReport> {
     if (!this.readsOutput) await this.#backend.status.ready();
     else {
-      const report = await this.#backend.status.current();
+      const report = await this.#backend.status.current({ hasOutput: true });
       // The permissions may have changed during the wait.
       if (this.readsOutput) return report;
     }

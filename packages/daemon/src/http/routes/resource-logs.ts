@@ -6,6 +6,7 @@ import { readClusterQuery } from '@systole/node';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
 import type { Backend } from '../request/backend.ts';
 import type { Handler } from '../request/dispatch.ts';
+import { procedureLogs } from '../request/procedure-logs.ts';
 import type { AppContext } from '../request/respond.ts';
 
 export const resourceLogsHandler =
@@ -14,7 +15,8 @@ export const resourceLogsHandler =
     if (isReadOnly(context)) throw new SystoleError('permission', 'a read-only session may not read logs');
     const { resource: name = '', lines = logLinesDefault } = query;
     const resource = resourceIdOf(name);
-    const report = backend.status.report();
+    if (query.procedure === 'true') return ok({ logs: procedureLogs(backend.node, resource), missing: [] });
+    const report = backend.status.report({ hasOutput: true });
     const rows = report.resources.filter(({ rsc, within, group }) => [rsc, within, group].includes(resource));
     if (rows.length === 0) throw new SystoleError('notFound', `there is no resource "${name}"`);
     const question = readClusterQuery({ what: 'logs', resource, lines });
@@ -29,7 +31,10 @@ export const resourceLogsHandler =
     const failures = failureOutputs(report).filter(
       (one) =>
         ids.has(one.resource) &&
-        !logs.some((log) => log.resource === one.resource && log.node === one.node && log.lines.length > 0),
+        !logs.some(
+          (log) =>
+            log.resource === one.resource && log.node === one.node && log.lines.length > 0 && log.check !== 'standby',
+        ),
     );
     return ok({
       logs: [...logs, ...failures].toSorted((a, b) => (a.at ?? 0) - (b.at ?? 0)),

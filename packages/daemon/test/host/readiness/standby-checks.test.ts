@@ -1,6 +1,16 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { StandbyReport } from '@systole/api';
@@ -30,6 +40,7 @@ function check(self: string, meta: string, more: readonly string[] = [], keyByte
     present: () => present,
     key: () => Promise.resolve({ id: keyByte, secret: new Uint8Array(32).fill(keyByte) }),
     launch: launchByFork,
+    agentState: at('run'),
     commandTimeoutMs: 1000,
   }).fresh();
 }
@@ -185,9 +196,13 @@ describe('standby-check', () => {
   const failureOn = async (node: string, command: string, more: readonly string[] = []) =>
     (await check(node, `standby-check="${command}"`, more)).results[0]?.failure?.text;
 
-  test('runs only where the resource is stopped, and quotes the output', async () => {
+  test('runs only where the resource is stopped, and keeps the output on its node', async () => {
     expect(await failureOn('n2', 'true')).toBeUndefined();
-    expect(await failureOn('n2', 'echo a; echo b >&2; exit 3')).toBe('exit status 3: "b; a"');
+    expect(await failureOn('n2', 'echo a; echo b >&2; exit 3')).toBe(
+      'exit status 3 (output: systole service logs web)',
+    );
+    const kept = at('run/standby-check-web.log');
+    expect([readFileSync(kept, 'utf8'), statSync(kept).mode & 0o777]).toEqual(['b\na\n', 0o600]);
     expect(await failureOn('n1', 'false')).toBeUndefined();
   });
 
@@ -229,6 +244,6 @@ describe('standby-check', () => {
 
 test('the output of a standby check has no secrets of the configuration', async () => {
   const database = 'primitive db ocf:heartbeat:Dummy params password=hunter22';
-  const { results } = await check('n2', 'standby-check="echo cannot log in with hunter22; false"', [database]);
-  expect(results[0]?.failure?.text).toMatch(/cannot log in with \*+"$/);
+  await check('n2', 'standby-check="echo cannot log in with hunter22; false"', [database]);
+  expect(readFileSync(at('run/standby-check-web.log'), 'utf8')).toMatch(/cannot log in with \*+\n$/);
 });

@@ -129,9 +129,9 @@ test('one process, started on first use, runs all network checks', async () => {
   expect(launched).toHaveLength(1);
 });
 
-test("a command gets the operation's environment, and its last line is the reason", async () => {
+test("a command gets the operation's environment, and its last line is output, but not the reason", async () => {
   const { stderr } = await check('echo "in $WORK"; exit 3');
-  expect(stderr).toBe(`ocf-exit-reason:exit code 3: in ${work}\n`);
+  expect(stderr).toBe(`in ${work}\nocf-exit-reason:exit code 3\n`);
 });
 
 test('hung checks do not delay another, and cancelling them closes their connections and kills their programs', async () => {
