@@ -37,7 +37,6 @@ const entries = {
 const standalone = {
   'packages/machine/src/task': 'packages/machine/src/task.ts',
   // At the path of its source launcher, so that the daemon finds it in both layouts.
-  'packages/cli/bin/service-command': 'packages/cli/src/service-command.ts',
   'packages/ra/agents/command/read-environment': 'packages/ra/agents/command/read-environment.ts',
   'packages/daemon/src/answers-process': 'packages/daemon/src/host/answers/answers-process.ts',
   'packages/daemon/src/watch-thread': 'packages/daemon/src/host/disk/watch-thread.ts',

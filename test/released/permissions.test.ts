@@ -36,6 +36,7 @@ const reviewed = {
     'cleanUp',
     'endConsoleSessions',
     'runTool',
+    'planServices',
     'startProcedure',
     'controlProcedure',
   ],

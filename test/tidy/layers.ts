@@ -54,7 +54,18 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
  */
 export const directories: Readonly<Record<string, readonly string[]>> = {
   admission: ['.', 'lint'],
-  cib: ['.', 'acl schema', 'xml', 'copies', 'changes', 'secrets', 'configuration', 'options', 'rules', 'model secret-values'],
+  cib: [
+    '.',
+    'acl schema',
+    'xml',
+    'copies',
+    'changes',
+    'secrets',
+    'configuration',
+    'options',
+    'rules',
+    'model secret-values',
+  ],
   cli: [
     '.',
     'prompt tree',
@@ -121,7 +132,14 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
   procedures: ['driven reboot', '.'],
   quorum: ['arbiter decision tickets witness', 'voters'],
   ra: ['.', 'replication'],
-  services: ['databases keeper volume', 'definition', 'jobs postgresql recipes state steps', '. versions'],
+  services: [
+    'execution',
+    'planning',
+    'databases keeper volume',
+    'definition',
+    'jobs postgresql recipes state steps',
+    '. versions',
+  ],
   status: ['.', 'resilience', 'standby'],
   simulator: [
     '.',
@@ -173,6 +191,6 @@ export const mayCalculate: Readonly<Record<string, readonly string[]>> = {
   quorum: ['node:zlib'],
   node: ['node:zlib'], // storage/records.ts
   ra: ['node:path'], // to compare the paths in MariaDB's options
-  services: ['node:net'], // to compare addresses
+  services: ['node:net', 'node:path'], // to compare addresses and paths
   takeover: ['node:net', 'node:path'], // to parse addresses and paths
 };

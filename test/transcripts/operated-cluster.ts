@@ -1,9 +1,18 @@
 /** Three complete nodes in virtual time, whose n1 takes commands from the shell, the console and Pacemaker's tools. */
-import { Client, consoleRoutes, type Draft, type Plan, type RequestOutcome, routes } from '@systole/api';
+import { zstdCompressSync } from 'node:zlib';
+import {
+  Client,
+  type ConsoleDraft,
+  consoleRoutes,
+  type Draft,
+  type Plan,
+  type RequestOutcome,
+  routes,
+} from '@systole/api';
 import { version } from '@systole/kernel/version';
 import { fromConfiguration } from '@systole/language/model/items';
 import { printItems } from '@systole/language/print/print';
-import { vi } from 'vitest';
+import { expect, vi } from 'vitest';
 import { topOf } from '../../packages/cli/src/interpreter/command-tree.ts';
 import { runWords } from '../../packages/cli/src/interpreter/run.ts';
 import type { NodeSurvey } from '@systole/procedures/driven-requests';
@@ -14,6 +23,8 @@ import { root } from '../../packages/cli/src/tree/root.ts';
 import { quietTerminal } from '../../packages/cli/test/support.ts';
 import { createApp } from '../../packages/daemon/src/http/app.ts';
 import type { Backend } from '../../packages/daemon/src/http/request/backend.ts';
+import { ServiceCommands } from '../../packages/daemon/src/http/service-commands.ts';
+import { procedureDriver } from '../../packages/daemon/src/startup/procedure-driver.ts';
 import { OneNode, pagesOf } from '../../packages/daemon/test/http/one-node.ts';
 import { VirtualNodes } from '../../packages/node/test/virtual-nodes.ts';
 import { SharedStatus } from '../../packages/status/src/shared-status.ts';
@@ -33,6 +44,8 @@ export class OperatedCluster {
   release = version;
   /** What the shell has printed. */
   readonly output = { out: '', error: '' };
+  /** The operator's answers to the shell's questions. With any, the shell has a terminal. */
+  readonly answers: string[] = [];
   /** Decides whether a start fails. */
   failsToStart: (resource: string, node: string) => boolean = () => false;
   /** Runs before each request of the shell. */
@@ -65,13 +78,27 @@ export class OperatedCluster {
       },
       now: () => nodes.now(),
       wall: () => nodes.wall(),
-      request: (request) => Promise.resolve(nodes.ask('n1', request)),
+      request: (request) => {
+        if (request.type !== 'gather' || this.surveys === undefined) return Promise.resolve(nodes.ask('n1', request));
+        const parts = this.surveys.map(({ node, ...service }) => ({
+          node,
+          body: zstdCompressSync(JSON.stringify({ service })).toString('base64'),
+        }));
+        return Promise.resolve({ ok: true, value: { parts, missing: [] } });
+      },
+      services: { run: (...args) => commands.run(...args) },
       afterTurn: (listener) => {
         this.#listeners.add(listener);
         return () => this.#listeners.delete(listener);
       },
     };
     const status = new SharedStatus(backend, events);
+    const commands = new ServiceCommands(backend);
+    const tasks = { execute: () => Promise.reject(new Error('these nodes have no machines')) };
+    const driver = procedureDriver(backend, tasks, {
+      warn: ({ err }: { err: unknown }) => expect.unreachable(String(err)),
+    });
+    this.#listeners.add(() => void (driver.isNeeded?.() === true && driver.run()));
     this.#api = createApp(backend);
     this.#pages = pagesOf(backend);
     nodes.run(3000);
@@ -84,10 +111,6 @@ export class OperatedCluster {
         await this.beforeRequest(path);
         if (path.startsWith(`${routes.queryMembers.path}?what=likeness`)) {
           const parts = [{ node: 'n1', likeness: { systole: this.release } }];
-          return { status: 200, body: JSON.stringify({ parts, missing: [] }) };
-        }
-        if (path === routes.surveyService.path && this.surveys !== undefined) {
-          const parts = this.surveys.map(({ node, ...service }) => ({ node, service }));
           return { status: 200, body: JSON.stringify({ parts, missing: [] }) };
         }
         const headers = { 'content-type': 'application/json', 'x-systole-user': 'root' };
@@ -104,6 +127,8 @@ export class OperatedCluster {
       out: (text: string) => void (this.output.out += text),
       error: (text: string) => void (this.output.error += text),
       readInput: () => input,
+      isInteractive: this.answers.length > 0,
+      ask: () => Promise.resolve(this.answers.shift() ?? expect.unreachable()),
     };
     const run = runWords(new Context(options, terminal, '/nowhere'), topOf(root), words).then(
       (status) => (status === 0 ? undefined : `exit status ${status}`),
@@ -119,12 +144,12 @@ export class OperatedCluster {
   }
 
   /** The same, but waits for the outcome. */
-  async consoleOutcome(draft: Draft): Promise<RequestOutcome> {
+  async consoleOutcome(draft: ConsoleDraft): Promise<RequestOutcome> {
     const { shown } = await this.post<Plan>(consoleRoutes.plan, draft);
     await this.post(consoleRoutes.do, { draft, shown });
     for (;;) {
       const outcome = await this.post<RequestOutcome>(consoleRoutes.outcome, { shown });
-      if (Object.keys(outcome).length > 0) return outcome;
+      if ('isFulfilled' in outcome) return outcome;
     }
   }
 

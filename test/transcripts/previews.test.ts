@@ -4,11 +4,8 @@ import { diff, versionMetaNames, withQuorum } from '@systole/cib';
 import { Draft } from '@systole/language/draft/draft';
 import { withValue } from '@systole/language/model/values';
 import { serviceNamed } from '@systole/services/parts';
+import { effectOfLoading } from '@systole/services/planning/interruptions';
 import { expect, test } from 'vitest';
-import { describeLoading } from '../../packages/cli/src/commands/service/interruptions.ts';
-import { Context } from '../../packages/cli/src/shell/context.ts';
-import { readOptions } from '../../packages/cli/src/shell/options.ts';
-import { quietTerminal } from '../../packages/cli/test/support.ts';
 import { node } from '../../packages/services/test/definition/support.ts';
 import { OperatedCluster } from './operated-cluster.ts';
 
@@ -97,18 +94,16 @@ test('new files restart a command, and reload a unit if they can', async () => {
   const cluster = await running(`${shop}\nprimitive web systemd:web`);
   await cluster.shell('--json status');
   const { cib } = cluster.nodes.node('n1');
-  const context = new Context(readOptions([]).options, quietTerminal, '/nowhere');
-  const loading = (name: string): string =>
-    describeLoading(
-      context,
-      withQuorum(cib, true),
-      JSON.parse(cluster.output.out),
-      serviceNamed(cib.configuration, name),
-    );
-  expect(loading('web')).toMatch(/It reloads web.*restart web on n/s);
-  expect(context.steps).toEqual([]);
-  expect(loading('shop')).toMatch(/restart shop on n.*expected downtime/);
-  expect(context.steps).toMatchObject([{ resource: 'shop', disturbs: true }]);
+  const view = {
+    cib: withQuorum(cib, true),
+    status: JSON.parse(cluster.output.out),
+    present: { now: Date.now(), timeZone: 'UTC' },
+  };
+  const loading = (name: string) => effectOfLoading(view, serviceNamed(cib.configuration, name));
+  expect(loading('web').text).toMatch(/It reloads web.*restart web on n/s);
+  expect(loading('web').steps).toEqual([]);
+  expect(loading('shop').text).toMatch(/restart shop on n.*expected downtime/);
+  expect(loading('shop').steps).toMatchObject([{ resource: 'shop', disturbs: true }]);
 });
 
 test('a move that cannot reach its node has the cause in its preview and in its outcome', async () => {

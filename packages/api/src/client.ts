@@ -66,6 +66,11 @@ export class Client extends RouteClient {
     this.#transport = transport;
   }
 
+  /** For code that names its route as data, such as the planner of services. */
+  request(route: JsonRouteId, input: object): Promise<unknown> {
+    return (this[route] as (given: object) => Promise<unknown>)(input);
+  }
+
   status(): Promise<StatusReport> {
     return this.getStatus();
   }

@@ -7,7 +7,7 @@ import { consoleSchemas } from './console-requests.ts';
 import { consoleSettingsSchemas } from './console-settings.ts';
 import { procedureSchemas } from './procedures.ts';
 import { replicationLoginSchema } from './replication-login.ts';
-import { serviceMatchSchema } from './service-definition.ts';
+import { serviceMatchSchema, servicePlanSchema } from './service-definition.ts';
 import { serviceReloadSchema } from './service-reload.ts';
 import { newVersionSchema, versionPartSchema } from './service-versions.ts';
 import { serviceSurveySchema } from './service-survey.ts';
@@ -285,6 +285,7 @@ export const requestSchemas = {
   serviceSurvey: serviceSurveySchema,
   replicationLogin: replicationLoginSchema,
   serviceMatch: serviceMatchSchema,
+  servicePlan: servicePlanSchema,
   serviceReload: serviceReloadSchema,
   newVersion: newVersionSchema,
   versionPart: versionPartSchema,

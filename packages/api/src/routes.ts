@@ -37,7 +37,13 @@ import type {
 import type { FencingMeans, Resilience, ResiliencePreview, ResiliencePreviewRequest } from './resilience.ts';
 import type { ResourceLogs } from './resource-logs.ts';
 import { body, json, parameters, type Route, type TypeOf } from './route.ts';
-import type { DefinedService, ServiceMatch, ServiceMatchRequest } from './service-definition.ts';
+import type {
+  DefinedService,
+  ServiceMatch,
+  ServiceMatchRequest,
+  ServicePlanRequest,
+  ServicePlans,
+} from './service-definition.ts';
 import type { JobRow } from './jobs.ts';
 import type { ServiceReloadRequest } from './service-reload.ts';
 import type { NewVersion, NewVersionRequest } from './service-versions.ts';
@@ -539,6 +545,17 @@ export const routes = {
     response: json<ServiceMatch>(),
     // The nodes are checked, and another procedure may have to finish first.
     timeoutMs: 600_000,
+  },
+  planServices: {
+    method: 'POST',
+    path: '/v1/services/plan',
+    summary: "Plan service commands, with the caller's permissions for each check of the nodes",
+    permission: 'targets',
+    request: body<ServicePlanRequest>('servicePlan'),
+    limit: 'configuration',
+    response: json<ServicePlans>(),
+    // A deploy waits for the standby checks.
+    timeoutMs: 900_000,
   },
   surveyService: {
     method: 'POST',

@@ -1,7 +1,6 @@
 /** Reading the definition of a service, and making a service match one. */
-import type { PlanStep } from './plan-step.ts';
 import { Type } from 'typebox';
-import type { Release } from './service-versions.ts';
+import { type Release, releaseSchema } from './service-versions.ts';
 import { strictObject } from './strict-object.ts';
 
 /** The options of a service, as in the stack file. The OpenAPI generator replaces this schema with that of the table of options. */
@@ -44,34 +43,87 @@ export interface ServiceMatch {
   readonly remarks: readonly string[];
   /**
    * The procedure that has been started. `GET /v1/procedures` reports it, and then its outcome. It is absent if nothing remains to
-   * be done. A change of both the volume and other options starts a second procedure after this one.
+   * be done.
    */
   readonly runId?: string;
 }
 
-/** A command that the daemon has the shell's code execute. `match` adds or changes the service. */
-export interface ServiceCommand extends Omit<ServiceMatchRequest, 'definition' | 'base'> {
-  readonly verb: 'match' | 'deploy' | 'publish' | 'run' | 'remove';
-  readonly definition?: ServiceDefinition;
-  /** What the author has seen. `match` is refused if it would revert a later change. */
-  readonly seen?: { readonly definition?: ServiceDefinition };
+/** A `service` command of the shell. `match` adds or changes a service, as an entry of a stack file does. */
+export interface ServiceCommandRequest {
+  readonly verb: 'add' | 'match' | 'set' | 'remove' | 'deploy' | 'publish' | 'run' | 'replace-copy';
+  readonly name: string;
+  /** For the status and the history. */
+  readonly commandLine: string;
+  /** For `add` and `match`, the whole definition. For `set`, the options to change. */
+  readonly definition?: object;
+  /** The definition that the author has seen, which is absent if the service did not exist. A later change of it is not reverted. */
+  readonly seen?: { readonly definition?: object };
+  /** The absolute directory in which relative paths start. */
+  readonly directory?: string;
+  readonly isDryRun?: boolean;
+  readonly isForced?: boolean;
+  /** The plan may contain questions for the author. */
+  readonly mayAsk?: boolean;
+  /** For `set`: the options, or their values, to remove. */
+  readonly removals?: readonly { readonly key: string; readonly value?: string }[];
+  /** For `set`: the volume is to fill its disks. */
+  readonly grows?: boolean;
+  /** For `deploy`, as are the next four fields. */
   readonly release?: Release;
-  /** `publish` is refused unless the files still have the `digests` that its dry run has reported. */
+  readonly others?: readonly string[];
+  readonly node?: string;
+  readonly minUptimeMs?: number;
+  readonly isOnceChecked?: boolean;
+  /** For `publish`, as are the next two fields. */
+  readonly paths?: readonly string[];
+  readonly restores?: string;
   readonly reviewed?: Readonly<Record<string, string>>;
+  /** For `replace-copy`, as are the next two fields. */
+  readonly from?: string;
+  readonly to?: string;
+  readonly device?: string;
 }
 
-/** What such a command has printed, when its procedure or job has started, or when it has ended. */
-export interface ServiceCommandReport extends Pick<ServiceMatch, 'remarks' | 'runId'> {
-  readonly hasEnded: boolean;
-  /** Present if the command is only waiting for its turn. */
-  readonly waitsFor?: string;
-  readonly text: string;
-  /** What a dry run has predicted. */
-  readonly steps?: readonly PlanStep[];
-  /** Of the files that `publish` has read, by service. */
-  readonly digests?: Readonly<Record<string, string>>;
-  readonly match?: Pick<ServiceMatch, 'action' | 'differences'>;
+export interface ServicePlanRequest {
+  /** Each is planned for the present state of the cluster. */
+  readonly commands: readonly ServiceCommandRequest[];
 }
+
+export interface ServicePlans {
+  /** A plan or a refusal for each command. Their fields are not specified. */
+  readonly results: readonly object[];
+}
+
+const word = Type.String({ maxLength: 4096 });
+const [words, flag] = [Type.Optional(Type.Array(word)), Type.Optional(Type.Boolean())];
+
+const commandSchema = strictObject({
+  verb: Type.Enum(['add', 'match', 'set', 'remove', 'deploy', 'publish', 'run', 'replace-copy']),
+  name: word,
+  commandLine: Type.String({ minLength: 1, maxLength: 3000 }),
+  definition: Type.Optional(Type.Object({})),
+  seen: Type.Optional(strictObject({ definition: Type.Optional(Type.Object({})) })),
+  directory: Type.Optional(Type.String({ pattern: '^/', maxLength: 4096 })),
+  isDryRun: flag,
+  isForced: flag,
+  mayAsk: flag,
+  removals: Type.Optional(Type.Array(strictObject({ key: word, value: Type.Optional(Type.String()) }))),
+  grows: flag,
+  release: Type.Optional(releaseSchema),
+  others: words,
+  node: Type.Optional(word),
+  minUptimeMs: Type.Optional(Type.Number({ minimum: 0 })),
+  isOnceChecked: flag,
+  paths: words,
+  restores: Type.Optional(word),
+  reviewed: Type.Optional(Type.Record(Type.String(), word)),
+  from: Type.Optional(word),
+  to: Type.Optional(word),
+  device: Type.Optional(word),
+});
+
+/** A stack file has at most as many services. */
+export const servicePlanSchema = strictObject({ commands: Type.Array(commandSchema, { maxItems: 1000 }) });
 
 export const serviceMatchSchema = strictObject({
   name: Type.String({ minLength: 1, maxLength: 256 }),

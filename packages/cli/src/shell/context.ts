@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
-import type { Transport, PlanStep } from '@systole/api';
+import type { Transport } from '@systole/api';
 import { Client } from '@systole/api/client';
 import type { Cib } from '@systole/cib';
 import { isJson, printableJson, printableLines, SystoleError } from '@systole/kernel';
@@ -31,8 +31,6 @@ export class Context {
   hasAnswered = false;
   /** The current command's notes and warnings. JSON output includes them in the result. */
   remarks: string[] = [];
-  /** What the cluster would do, as the dry run of a `service` command predicts it. */
-  steps: PlanStep[] = [];
   /** The CIB version that the current command committed. */
   committed: string | undefined;
   /**
@@ -43,10 +41,6 @@ export class Context {
    * Starts the interactive shell, optionally in a level. Set by `main.ts`, so that commands do not depend on `prompt/`.
    */
   interact: ((level?: string) => Promise<number>) | undefined;
-  /** Called when a command has started a procedure that the daemons execute. */
-  onProcedure: ((runId: string) => void) | undefined;
-  /** Called with the reason while a `service` command waits for its turn. */
-  onWait: ((reason: string) => void) | undefined;
   /** The new cluster name after `cluster rename`, for the prompt. */
   renamedTo: string | undefined;
   /** The filter that history commands apply. */
@@ -73,7 +67,6 @@ export class Context {
     other.filter = this.filter;
     other.isShell = this.isShell;
     other.remarks = this.remarks;
-    other.steps = this.steps;
     return other;
   }
 

@@ -9,11 +9,13 @@ export class DryRunStop extends Error {
 
 function isReadOnly({ method, path, body = '{}' }: TransportRequest): boolean {
   if (method === 'GET' || path === routes.previewResilience.path || path === routes.queryDevice.path) return true;
-  const { isDryRun, orders, step } = JSON.parse(body) as {
+  const { isDryRun, orders, step, commands } = JSON.parse(body) as {
     readonly isDryRun?: boolean;
     readonly orders?: readonly unknown[];
     readonly step?: string;
+    readonly commands?: readonly { readonly isDryRun?: boolean }[];
   };
+  if (path === routes.planServices.path) return commands?.every((one) => one.isDryRun) === true;
   if (path === routes.reloadService.path) return step === 'check';
   if (path === routes.createVersion.path) return isDryRun === true;
   if (path === routes.surveyService.path) return orders === undefined;

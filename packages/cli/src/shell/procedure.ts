@@ -2,19 +2,19 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type CibVersion, compareVersions } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import type { Calls, ClusterSettings, ProcedureHost, Steps } from '@systole/procedures/host';
+import { executeOn, type Host as AsyncHost } from '@systole/procedures/execute';
+import type { ClusterSettings, ProcedureHost, Steps } from '@systole/procedures/host';
 import { isOnlyRetrying } from '@systole/procedures/retries';
 import { Run } from '@systole/procedures/run';
 import { warnOfDeparture } from '@systole/procedures/take-out';
+import type { CommandHost } from '@systole/services/execution/host';
+import type { Planning } from '@systole/services/planning/planner';
 import type { Context } from './context.ts';
 import { interruptible } from './interrupt.ts';
 import { runIdentity } from './turn.ts';
 
-export type Host<Of = ProcedureHost> = {
-  readonly [Name in keyof Of]: Of[Name] extends (...args: infer Args) => infer Result
-    ? (...args: Args) => Result | Promise<Result>
-    : never;
-};
+export { executeOn };
+export type Host<Of = ProcedureHost> = AsyncHost<Of>;
 
 export const clusterSettings = (context: Context): Promise<ClusterSettings> => context.client.getNetwork();
 
@@ -29,7 +29,10 @@ function versionOf(text: string): CibVersion {
   return { adminEpoch, epoch, updates };
 }
 
-export function hostOf(context: Context, act: Host['act'] = () => undefined): Host {
+export function hostOf(
+  context: Context,
+  act: Host['act'] = () => undefined,
+): Host & Host<Pick<CommandHost, 'request'>> {
   const { client, terminal } = context;
   /** The result of this command's last change, until the status reflects it. */
   let written: CibVersion | undefined;
@@ -56,6 +59,7 @@ export function hostOf(context: Context, act: Host['act'] = () => undefined): Ho
         wall: Date.now(),
       };
     },
+    request: (route, input) => client.request(route, input),
     assess: async (node) => {
       const { losses, summary } = await client.getResilience({ wait: true });
       return losses.find(({ kind, name }) => kind === 'node' && name === node) ?? summary;
@@ -67,7 +71,6 @@ export function hostOf(context: Context, act: Host['act'] = () => undefined): Ho
     },
     begin: async ({ input, ...claim }, author) => {
       await client.startProcedure({ ...claim, ...author, input: input as Readonly<Record<string, unknown>> });
-      context.onProcedure?.(author.runId);
     },
     control: async (runId, action) => void (await client.controlProcedure({ runId, action })),
     changeSettings: async (change, isDryRun) =>
@@ -82,21 +85,11 @@ export function hostOf(context: Context, act: Host['act'] = () => undefined): Ho
   };
 }
 
-export const execute = <Result>(context: Context, steps: Steps<Result>, act?: Host['act']): Promise<Result> =>
-  executeOn(hostOf(context, act), steps);
-
-export async function executeOn<Result>(host: Host & Partial<Host<Calls>>, steps: Steps<Result>): Promise<Result> {
-  let next = steps.next();
-  while (next.done !== true) {
-    const { name, args } = next.value;
-    const answer = Promise.try(host[name] as (...given: readonly unknown[]) => unknown, ...args);
-    next = await answer.then(
-      (result) => steps.next(result),
-      (error: unknown) => steps.throw(error),
-    );
-  }
-  return next.value;
-}
+export const execute = <Result>(
+  context: Context,
+  steps: Steps<Result> | Planning<Result>,
+  act?: Host['act'],
+): Promise<Result> => executeOn(hostOf(context, act), steps);
 
 /** Warns if the other nodes would lose quorum without this one, and returns whether it has. */
 export async function warnOfQuorumLoss(context: Context, node: string, how: 'stop' | 'fence'): Promise<boolean> {

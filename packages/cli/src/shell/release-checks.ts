@@ -1,15 +1,14 @@
 /** Checks, before a restart, that the service could start again. */
 import type { StandbyProblem, StatusReport } from '@systole/api';
-import { type Cib, type ServiceParts, servicesOfConfiguration } from '@systole/cib';
+import { type ServiceParts, servicesOfConfiguration } from '@systole/cib';
 import { checkNeededServices } from '@systole/diagnostics/questions/blocked-restart';
-import { indented, sh, SystoleError } from '@systole/kernel';
+import { sh } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { rowsNamed, untagged } from '@systole/language/edits/find';
 import { startBlockers } from '@systole/pe';
 import { stateOf } from '@systole/procedures/services';
-import { hasConfigurationTest } from '@systole/services/recipes/configuration-test';
+import { checkStandbys } from '@systole/services/planning/deploy';
 import { awaitNeededServices } from '@systole/services/steps/needed-services';
-import { releaseProblems } from '@systole/services/steps/release-problems';
 import { present } from '../host/time-zone.ts';
 import type { Context } from './context.ts';
 import { execute, startRun } from './procedure.ts';
@@ -18,26 +17,6 @@ import { execute, startRun } from './procedure.ts';
 export async function runStandbyChecks({ client }: Context): Promise<readonly StandbyProblem[]> {
   const { standbyProblems = [], recentDifferences = [] } = await client.getResilience({ wait: true, analyze: false });
   return [...standbyProblems, ...recentDifferences];
-}
-
-/**
- * @param node The node of the only instance. Its restart is refused only if the server itself rejects its configuration.
- * @throws SystoleError `refused` if the release would not start, unless the command is forced.
- */
-export async function checkStandbys(context: Context, cib: Cib, service: ServiceParts, node?: string): Promise<void> {
-  const found = await runStandbyChecks(context);
-  const { failures } = await context.client.status();
-  const problems = found.filter((one) => one.node === (node ?? one.node));
-  const { all, blocking } = releaseProblems(service, problems, failures, stateOf(cib, present()));
-  const isRefused = blocking.some(
-    ({ resource }) => node === undefined || hasConfigurationTest(cib.configuration, resource),
-  );
-  if (isRefused && !context.options.isForced)
-    throw new SystoleError(
-      'refused',
-      `${service.name} was not restarted:${indented(blocking.map(({ text }) => text))}\nFix the release, or use --force.`,
-    );
-  for (const { text } of all) context.remark(`warning: ${text}`);
 }
 
 /** With the client probes turned off, only a deploy tests the sockets of each instance. */
@@ -63,12 +42,14 @@ export async function checkBeforeRestart(context: Context, given: readonly strin
       context.remark(text);
   }
   const { hotStandbys = [], resources } = report;
+  const { isForced } = context.options;
+  const checker = { cib, present: present(), isForced, remark: (text: string) => context.remark(text) };
   for (const service of servicesOfConfiguration(cib.configuration)) {
     const { name, servers } = service;
     if (!hotStandbys.includes(name) || ![name, ...servers].some((id) => ids.includes(id))) continue;
     noteIfNotProbed(context, service, report);
     const [node, second] = new Set(rowsNamed(resources, name).flatMap(({ nodes }) => nodes));
-    if (node !== undefined && second === undefined) await checkStandbys(context, cib, service, node);
+    if (node !== undefined && second === undefined) await execute(context, checkStandbys(checker, service, node));
   }
   return report;
 }

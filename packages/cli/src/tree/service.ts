@@ -4,6 +4,7 @@ import { logOptions } from '../options/resource-logs.ts';
 import { reloadOptions } from '../options/service-reload.ts';
 import { addOptions, deployOptions, setOptions, verifyOptions } from '../options/service.ts';
 
+const change = () => import('../commands/service/change.ts');
 const operate = () => import('../commands/service/operate.ts');
 
 export const service: Level = {
@@ -40,7 +41,7 @@ export const service: Level = {
       ],
       arguments: [one('NAME', 'text'), any('OPTION', 'text')],
       isRaw: true,
-      run: async (context, args) => (await import('../commands/service/add.ts')).add(context, args),
+      run: async (context, args) => (await change()).add(context, args),
     },
     {
       word: 'show',
@@ -73,7 +74,7 @@ export const service: Level = {
       ],
       arguments: [one('NAME', 'resource'), any('OPTION', 'text')],
       isRaw: true,
-      run: async (context, args) => (await import('../commands/service/set.ts')).set(context, args),
+      run: async (context, args) => (await change()).set(context, args),
     },
     {
       word: 'start',
@@ -101,7 +102,7 @@ export const service: Level = {
         'command prints the end of the output, and fails if the run fails.',
       examples: ['systole service run backup'],
       arguments: [one('NAME', 'resource')],
-      run: async (context, [name = '']) => (await import('../commands/service/jobs.ts')).run(context, name),
+      run: async (context, args) => (await change()).run(context, args),
     },
     {
       word: 'move',
@@ -173,7 +174,7 @@ export const service: Level = {
       ],
       arguments: [one('NAME', 'resource'), any('OPTION', 'text')],
       isRaw: true,
-      run: async (context, args) => (await import('../commands/service/deploy.ts')).deploy(context, args),
+      run: async (context, args) => (await change()).deploy(context, args),
     },
     {
       word: 'publish',
@@ -190,7 +191,7 @@ export const service: Level = {
         'With --force, it replaces all local edits, and keeps copies of them. It never publishes a file that a program is writing.',
       examples: ['systole service publish web', 'systole service publish web /etc/letsencrypt'],
       arguments: [one('NAME', 'resource'), any('PATH', 'text')],
-      run: async (context, args) => (await import('../commands/service/publish.ts')).publish(context, args),
+      run: async (context, args) => (await change()).publish(context, args),
     },
     {
       word: 'rollback',
@@ -203,7 +204,7 @@ export const service: Level = {
         'To return to an earlier release, deploy it.',
       examples: ['systole service rollback web', 'systole --dry-run service rollback web'],
       arguments: [one('NAME', 'resource'), optional('VERSION', 'text')],
-      run: async (context, args) => (await import('../commands/service/publish.ts')).rollback(context, args),
+      run: async (context, args) => (await change()).rollback(context, args),
     },
     {
       word: 'reload',
@@ -250,11 +251,7 @@ export const service: Level = {
         'other one first. The new copy is synchronized in the background. The old disk is not erased.',
       examples: ['systole service replace-disk wiki n2 /dev/vdc'],
       arguments: [one('NAME', 'resource'), one('NODE', 'node'), one('DEVICE', 'text')],
-      run: async (context, args) => {
-        const [name = '', node = '', device = ''] = args;
-        const { replaceCopy } = await import('../commands/service/volume-repair.ts');
-        await replaceCopy(context, 'replace-disk', args, { name, from: node, to: node, device });
-      },
+      run: async (context, args) => (await change()).replaceDisk(context, args),
     },
     {
       word: 'replace-node',
@@ -266,11 +263,7 @@ export const service: Level = {
         'an unused disk. The new copy is synchronized in the background. The old disk is not erased.',
       examples: ['systole service replace-node wiki n2 n3 /dev/vdb'],
       arguments: [one('NAME', 'resource'), one('OLD-NODE', 'node'), one('NEW-NODE', 'node'), one('DEVICE', 'text')],
-      run: async (context, args) => {
-        const [name = '', from = '', to = '', device = ''] = args;
-        const { replaceCopy } = await import('../commands/service/volume-repair.ts');
-        await replaceCopy(context, 'replace-node', args, { name, from, to, device });
-      },
+      run: async (context, args) => (await change()).replaceNode(context, args),
     },
     {
       word: 'promote',
@@ -325,7 +318,7 @@ export const service: Level = {
         'The software stays installed and stopped. Replicated data is copied back to its directories on the node that has the ' +
         'newest copy, and also stays on the disks. On a terminal, the command asks for confirmation.',
       arguments: [one('NAME', 'resource')],
-      run: async (context, [name = '']) => (await import('../commands/service/remove.ts')).remove(context, name),
+      run: async (context, args) => (await change()).remove(context, args),
     },
   ],
 };

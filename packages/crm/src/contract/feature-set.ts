@@ -12,3 +12,6 @@ export const previousRelease = { version: '0.9.0', featureSet: 16 } as const;
 
 /** One procedure can install versions of several services, a release can have a `--once` command, and members rehearse a dry run. */
 export const sharesRollouts = 17;
+
+/** The procedure of a service ends by comparing the result with the definition, and one that adds a volume can change other options. */
+export const verifiesDefinitions = 17;

@@ -18,6 +18,7 @@ import { postgresqlHandlers } from './routes/postgresql.ts';
 import { resilienceHandlers } from './routes/resilience.ts';
 import { serviceDefinitionHandlers } from './routes/service-definitions.ts';
 import { jobHandlers } from './routes/jobs.ts';
+import { servicePlanHandlers } from './routes/service-plans.ts';
 import { serviceReloadHandlers } from './routes/service-reload.ts';
 import { serviceVersionHandlers } from './routes/service-versions.ts';
 import { procedureHandlers } from './routes/procedures.ts';
@@ -27,8 +28,8 @@ export function createApp(backend: Backend): App {
   const app = newApp();
   app.use(async (context, next) => {
     const claimed = printable(context.req.header('x-systole-user') ?? '').slice(0, 64);
-    const { incoming } = (context.env as Partial<Environment['Bindings']> | undefined) ?? {};
-    context.set('access', new CallerAccess(backend, await backend.identify(incoming, claimed)));
+    const { incoming, caller } = (context.env as Partial<Environment['Bindings']> | undefined) ?? {};
+    context.set('access', new CallerAccess(backend, caller ?? (await backend.identify(incoming, claimed))));
     await next();
   });
   addRoutes(app, {
@@ -45,6 +46,7 @@ export function createApp(backend: Backend): App {
     ...serviceVersionHandlers(backend),
     ...serviceHandlers,
     ...serviceDefinitionHandlers(backend),
+    ...servicePlanHandlers(backend, app),
     ...procedureHandlers(backend),
   } satisfies Omit<Handlers, 'getHealth' | 'isResourceHere'>);
   return app;

@@ -39,7 +39,7 @@ import { runWhileNeeded } from '../host/runtime/periodic-check.ts';
 import { SiteService } from '../host/sites/site-service.ts';
 import { firstFullDirectory } from '../host/storage/run-space.ts';
 import { VersionHost } from '../host/versions/version-host.ts';
-import { ServiceCommands } from '../host/answers/service-commands.ts';
+import { ServiceCommands } from '../http/service-commands.ts';
 import { createApp } from '../http/app.ts';
 import { createClusterMetrics } from '../http/cluster-metrics.ts';
 import { createConsoleApp } from '../http/console-app.ts';
@@ -128,7 +128,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     },
     answers,
     createVersion: (request) => versions.create(request),
-    services: new ServiceCommands(started.packages, configuration.socket),
+    services: { run: (...args) => serviceCommands.run(...args) },
     predict: (query, cib, present) => daemon.predict(query, cib, present),
     get status() {
       return status;
@@ -214,6 +214,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     peers: consolePeers,
     log,
   });
+  const serviceCommands = new ServiceCommands(backend);
   daemon.answerRemote = (remote, call) => answerRemote(backend, remote, call);
   const server = await serve(createApp(backend), { path: configuration.socket, ...defined({ group: socketGroup }) });
   log.info({ event: 'daemon.scheduling' }, `messaging thread scheduling: ${messaging.scheduling}`);

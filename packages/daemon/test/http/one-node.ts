@@ -13,6 +13,7 @@ import { EventLog } from '../../src/host/storage/event-log.ts';
 import { createNode, type ClusterNode, type NodeEffect, type NodeInput } from '../../../node/src/index.ts';
 import { SharedStatus } from '../../../status/src/shared-status.ts';
 import { agentCatalog } from '../../src/host/answers/agent-catalog.ts';
+import { PlanningSessions } from '../../src/host/answers/planning-sessions.ts';
 import { runTrial } from '../../src/host/answers/request-trial.ts';
 import { MemberHistory } from '../../src/host/answers/member-history.ts';
 import { answerQuestion } from '@systole/diagnostics/questions/answer-question';
@@ -101,6 +102,7 @@ export class OneNode {
         throw error;
       },
     });
+    const sessions = new PlanningSessions(agents);
     this.backend = {
       cluster: 'test',
       get status() {
@@ -109,6 +111,7 @@ export class OneNode {
       predict: (query, cib, present) => Promise.resolve({ ok: true, value: predict(query, cib, present) }),
       answers: {
         askTool: planHere,
+        plan: (step, cib) => Promise.resolve(sessions.advance(step, cib)),
         tryRequest: async (trial, cib) => ok(await runTrial(trial, cib)),
         ask: (question, cib, present) => Promise.resolve(answerQuestion(question, cib, present, agents)),
         askHistory: async (question, history, now) => {
@@ -147,10 +150,10 @@ export class OneNode {
       isQuorum: (nodes) => nodes.length > 0,
       remoteKey: (node) => ({ cluster: 'test', lines: [`1:${node}`] }),
       services: {
-        run: ({ name, verb, isDryRun }, user) => {
+        run: ({ name, verb, isDryRun }, { user }) => {
           const report = {
-            hasEnded: true,
-            match: { action: 'added', differences: [] },
+            action: 'added',
+            differences: [],
             remarks: [`${user}: ${name}`],
           } as const;
           const started = { ok: true, value: { ...report, text: isDryRun === true ? `would ${verb}` : verb } } as const;

@@ -21,7 +21,7 @@ import { withProgress } from '@systole/procedures/driven-record';
 import { fitted } from '@systole/services/recipes/fitted';
 import { Hono } from 'hono';
 import { describe, expect, test, vi } from 'vitest';
-import type { CommandAnswer } from '../../src/host/answers/service-commands.ts';
+import type { CommandAnswer } from '../../src/http/request/backend.ts';
 import { CallerAccess } from '../../src/http/request/caller-access.ts';
 import type { DraftPermissions } from '../../src/http/request/draft-actions.ts';
 import { type App, refuseError } from '../../src/http/request/respond.ts';
@@ -298,11 +298,16 @@ describe('a draft', () => {
     await page.does({ lines: ['configure primitive web ocf:systole:command params command=run'] });
     let digests = { web: 'first' };
     const run = vi.spyOn(page.one.backend.services, 'run').mockImplementation(() => {
-      const started = { ok: true, value: { hasEnded: true, text: '', remarks: [], digests } } as const;
+      const started = {
+        ok: true,
+        value: { action: 'changed', differences: [], text: '', remarks: [], digests },
+      } as const;
       return Promise.resolve({ started, ended: Promise.resolve(started) });
     });
     const published = () =>
-      run.mock.calls.flatMap(([command]) => (command.isDryRun === true ? [] : [command.reviewed]));
+      run.mock.calls.flatMap(([command]) =>
+        command.isDryRun === true || command.verb !== 'publish' ? [] : [command.reviewed],
+      );
     const draft = { act: 'publish', service: 'web' };
     const preview = async () => (await page.post<Plan>(consoleRoutes.plan, draft)).body.shown;
     const shown = await preview();

@@ -198,7 +198,7 @@ function soleCopyWarnings(before: Cib, after: Cib, present: Present): readonly F
   }));
 }
 
-const lookUpIn =
+export const lookUpIn =
   (agents: AgentCatalog): AgentLookup =>
   (agent) => {
     const name = formatAgentName(agent);

@@ -38,7 +38,9 @@ const startsToNeedFencing = (
   surveys: Surveys,
   existing: Existing | undefined,
 ): boolean =>
-  existing === undefined && !definition.stateless && surveyedNodes(surveys).length + surveys.unchecked.length > 1;
+  existing === undefined &&
+  !definition.stateless &&
+  [surveyedNodes(surveys), surveys.unchecked, surveys.postponed ?? []].flat().length > 1;
 
 /** The nodes about whose fencing `objectionsTo` must be told. */
 export const nodesToFence = (
@@ -76,7 +78,11 @@ export function objectionsTo(
     ...unsharedData(request, surveys.programs),
     ...repeatingTimers(request, surveys.programs),
   ];
-  const warnings = [...found.warnings, ...fastFailoverWarnings(request, after)];
+  const warnings = [
+    ...(surveys.postponed ?? []).map((node) => `${node} is offline, and will be checked when it returns`),
+    ...found.warnings,
+    ...fastFailoverWarnings(request, after),
+  ];
   if (fencing !== undefined) {
     const stateless =
       definition.ip === undefined ? '' : 'If a second copy of the service does no harm, add --stateless.\n    → ';

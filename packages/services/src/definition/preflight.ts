@@ -30,6 +30,8 @@ export interface Surveys {
   }[];
   /** The members that could not be checked, and why. */
   readonly unchecked: readonly string[];
+  /** The members that are offline, and for which the change need not wait. The standby checks cover them when they return. */
+  readonly postponed?: readonly string[];
 }
 
 export interface Preflight {

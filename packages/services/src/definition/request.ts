@@ -41,12 +41,14 @@ export interface ServiceRequest {
   readonly installation?: Parameters;
   /** It comes from a whole definition, so each list is complete. */
   readonly isWhole?: true;
+  /** The volume is to fill its disks. */
+  readonly grows?: boolean;
 }
 
 /** Removes an option or, with `value`, one of its values. */
 export interface Removal {
   readonly key: OptionKey;
-  readonly value?: string | undefined;
+  readonly value?: string;
 }
 
 export const diskOn = ({ disks }: StorageRequest, node: string): string | undefined =>

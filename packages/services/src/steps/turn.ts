@@ -55,7 +55,7 @@ export function beginProcedure(cib: Cib, claim: DrivenClaim, author: Author, { n
 
 /** A command knows its full scope only after its checks. If it then finds the turn taken, it waits for that scope, and checks again. */
 export class ServiceTurn {
-  readonly #kind: string;
+  #kind: string;
   readonly #service: string;
   #refused: { readonly scope: Scope | undefined } | undefined;
 
@@ -76,9 +76,10 @@ export class ServiceTurn {
   }
 
   /** Whether the error says that the turn is taken or the plan is outdated, so that the command should wait and plan again. */
-  noteRefusal(error: unknown): boolean {
+  noteRefusal(error: unknown, plannedKind = this.#kind): boolean {
     if (!(error instanceof SystoleError)) return false;
     if (!('procedure' in error.details)) return 'isOutdated' in error.details;
+    this.#kind = plannedKind;
     this.#refused = { scope: error.details['scope'] as Scope | undefined };
     return true;
   }

@@ -32,7 +32,7 @@ import {
   starting,
 } from './health.ts';
 import type { ServiceAction, ServiceRound, ServiceStep } from './memory.ts';
-import { checkingChange, removeService } from './steps.ts';
+import { changeSteps, checkingChange, removeService, type ServiceChange } from './steps.ts';
 import {
   confirmingNewest,
   ending,
@@ -62,6 +62,8 @@ export interface VolumeSetup extends VolumeFiles {
   readonly existing?: { readonly startup: Startup; readonly isStarted: boolean };
   /** The previous values of the existing service's meta attributes that `change` edits. One without a value was not set. */
   readonly previousMeta?: readonly { readonly id: string; readonly name: string; readonly value?: string }[];
+  /** Changes other options of the existing service, once it runs on the volume. If that fails, the volume is rolled back too. */
+  readonly next?: ServiceChange;
 }
 
 const connectTimeoutMs = 60_000;
@@ -213,6 +215,7 @@ export function setupSteps(setup: VolumeSetup): readonly ServiceStep[] {
     { ...failingOver(setup, starting(isStarted ? startup : { ...startup, primitives: [volume.primitive] })), explain },
     ...(existing === undefined ? [{ ...failingOver(setup, verifyingAddresses(endpoints)), explain }] : []),
     announced(awaitingReplication(volume, peer.node)),
+    ...(setup.next === undefined ? [] : changeSteps(setup.next)),
     { text: `starting ${name}`, edit: lifting(pin) },
   ];
 }

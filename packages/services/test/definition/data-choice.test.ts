@@ -2,13 +2,13 @@
 import type { Installation } from '@systole/api';
 import { dataNodeOf } from '@systole/cib';
 import { expect, test } from 'vitest';
-import { withDataChoice } from '../../../cli/src/commands/service/local-data.ts';
-import { Context } from '../../../cli/src/shell/context.ts';
-import { readOptions } from '../../../cli/src/shell/options.ts';
-import { quietTerminal } from '../../../cli/test/support.ts';
+import { readNewService } from '../../../cli/src/commands/service/request.ts';
+import { cluster as configured, fence } from '../../../status/test/resilience-support.ts';
 import { withFirstDataNode, withKeptDataNode } from '../../src/definition/data-choice.ts';
 import { withChangedService } from '../../src/definition/apply.ts';
 import { definitionOf } from '../../src/definition/stored.ts';
+import type { DefineCommand } from '../../src/planning/command.ts';
+import { plannedAll } from '../planning/support.ts';
 import { added, change, node, service, surveyed } from './support.ts';
 
 const cluster = { node: 'n2', nodes: [{ name: 'n1' }, { name: 'n2' }, { name: 'n3', standby: true }] } as const;
@@ -60,24 +60,28 @@ test('"service set" keeps the node, and only another declaration releases it', (
   expect(definitionOf(set('--no-data'), 'wiki')).toEqual({ units: ['wiki.service'], 'no-data': true });
 });
 
-function choose(line: string, stateDirectories: readonly string[], answer?: string, flags: readonly string[] = []) {
-  const terminal = { ...quietTerminal, isInteractive: answer !== undefined, ask: () => Promise.resolve(answer ?? '') };
-  const request = service(`wiki --unit wiki${line}`);
-  const programs = surveyed(request, [node('n1', { stateDirectories })]);
-  const context = new Context(readOptions(flags).options, terminal, '/nowhere');
-  return withDataChoice(context, request, { programs, addresses: [], unchecked: [] });
+function planned(line: string, stateDirectories: readonly string[], more: Partial<DefineCommand> = {}) {
+  const command = { ...readNewService(`wiki --unit wiki${line}`.split(' ')), ...more };
+  return plannedAll(configured([fence]), [command], { found: { stateDirectories } })[0];
 }
 
-test('without a choice, the command refuses, and what was found is only a suggestion', async () => {
-  await expect(choose('', ['/var/lib/wiki'])).rejects.toThrow('--data /var/lib/wiki --disk DEVICE');
-  await expect(choose('', [])).rejects.toThrow('specify where it keeps its data');
-  await expect(choose('', [], 'no-data', ['--force'])).rejects.toThrow('wiki was not added');
-  for (const option of ['stateless', 'no-data', 'local-data', 'shared-data'])
-    await expect(choose(` --${option}`, ['/var/lib/wiki'])).resolves.toMatchObject({ name: 'wiki' });
+const refusal = (text: string) => ({
+  code: 'refused',
+  message: expect.stringContaining(text),
+  details: expect.anything(),
 });
 
-test('on a terminal, it asks', async () => {
-  const { configuration } = added(await choose('', [], 'shared-data'));
-  expect(definitionOf(configuration, 'wiki')['shared-data']).toBe(true);
-  await expect(choose('', [], 'cancel')).rejects.toThrow('wiki was not added');
+test('without a choice, the command refuses, and what was found is only a suggestion', () => {
+  expect(planned('', ['/var/lib/wiki'])).toHaveProperty('refusal', refusal('--data /var/lib/wiki --disk DEVICE'));
+  expect(planned('', [])).toHaveProperty('refusal', refusal('specify where it keeps its data'));
+  expect(planned('', [], { mayAsk: true, isForced: true })).toHaveProperty('refusal', refusal('wiki was not added'));
+  for (const option of ['stateless', 'no-data', 'local-data', 'shared-data'])
+    expect(planned(` --${option}`, ['/var/lib/wiki'])).toHaveProperty('plan.action', 'added');
+});
+
+test('on a terminal, the refusal has a question', () => {
+  expect(planned('', [], { mayAsk: true })).toHaveProperty('refusal.choice.answers', [
+    { word: 'cancel' },
+    ...['local-data', 'shared-data', 'no-data'].map((word) => ({ word, options: { [word]: true } })),
+  ]);
 });

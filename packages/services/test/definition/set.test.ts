@@ -3,7 +3,7 @@ import { fromConfiguration } from '@systole/language/model/items';
 import { printItems } from '@systole/language/print/print';
 import { describe, expect, test } from 'vitest';
 import { fastWiki } from '../../../../test/support/fast-failover.ts';
-import { commandLine } from '../../../cli/src/commands/service/procedure.ts';
+import { commandLine } from '../../../cli/src/commands/service/command.ts';
 import { configured } from '../../../cli/test/support.ts';
 import { describeEffects, stagesOf, startupOf } from '../../src/definition/change-plan.ts';
 import { describeDifference, differences, shownWords } from '../../src/definition/differences.ts';

@@ -9,9 +9,10 @@ import { programsOf } from '../../src/definition/programs.ts';
 import type { ServiceRequest } from '../../src/definition/request.ts';
 import { loadService } from '../../src/definition/stored.ts';
 import { serviceNamed } from '../../src/parts.ts';
+import { requestOf } from '../../src/planning/command.ts';
 
 export const service = (line: string, ...more: readonly string[]): ServiceRequest =>
-  readNewService([...line.split(' '), ...more]);
+  requestOf(readNewService([...line.split(' '), ...more]), undefined);
 
 export const node = (
   name: string,
@@ -46,6 +47,6 @@ export const loaded = (configuration: Configuration, name: string) =>
   loadService(configuration, serviceNamed(configuration, name));
 
 export function change(configuration: Configuration, line: string, ...more: readonly string[]): ServiceRequest {
-  const { name, requestFor } = readChange([...line.split(' '), ...more]);
-  return requestFor(loaded(configuration, name));
+  const command = readChange([...line.split(' '), ...more]);
+  return requestOf(command, loaded(configuration, command.name));
 }

@@ -2,7 +2,7 @@
 import type { DirectoryFacts, StatusReport, StorageSurvey } from '@systole/api';
 import { applyChange, diff, emptyCib, soleCopyOf, type Volume, volumesOf } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
-import { directoriesOf } from '../../../cli/src/commands/service/volume-request.ts';
+import { directoriesOf } from '../../src/planning/volume-request.ts';
 import { edited } from '../../src/definition/draft-edits.ts';
 import type { StorageRequest } from '../../src/definition/request.ts';
 import { definitionOf } from '../../src/definition/stored.ts';
@@ -101,12 +101,12 @@ describe('the options', () => {
     ['--data /var/lib --disk /dev/vdb', /each node needs its own/],
     ['--data / --disk /dev/vdb', /each node needs its own/],
     ['--data /a:b --disk /dev/vdb', /has a colon/],
-  ])('refuse %s', (options, message) => expect(() => directoriesOf(storageOf(options))).toThrow(message));
+  ])('refuse %s', (options, message) => expect(() => directoriesOf(storageOf(options), '/')).toThrow(message));
 
   test('may name a Compose volume, which must exist', () => {
     const named = storageOf('--data db --data /srv/up/ --disk /dev/vdb');
-    expect(directoriesOf(named, ['shop_db', '/v/shop_db/_data'])).toEqual(['/srv/up', '/v/shop_db/_data']);
-    expect(() => directoriesOf(named, ['shop_db'])).toThrow(/does not exist yet/);
+    expect(directoriesOf(named, '/', ['shop_db', '/v/shop_db/_data'])).toEqual(['/srv/up', '/v/shop_db/_data']);
+    expect(() => directoriesOf(named, '/', ['shop_db'])).toThrow(/does not exist yet/);
   });
 
   test('declare that there is no data', () => {

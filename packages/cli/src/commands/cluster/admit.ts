@@ -4,6 +4,7 @@
  */
 import type { Duplex } from 'node:stream';
 import { allPrimitives, type Configuration, fenceDevicesIn } from '@systole/cib';
+import { firewallAdvice } from '@systole/diagnostics/text/firewall';
 import { sh, SystoleError } from '@systole/kernel';
 import { endStandby } from '@systole/language/edits/edits';
 import { changeMember, claimOf } from '@systole/procedures/members';
@@ -17,7 +18,7 @@ import { nodeFilePath } from '../../shell/node-file.ts';
 import { clusterSettings, execute, startRun } from '../../shell/procedure.ts';
 import { contactWith, Conversation, type Exchanges, type Request } from './enrollment.ts';
 import { confirmDevices, unconfirmedDevices } from './fence-confirmation.ts';
-import { firewallAdvice, localFirewallRules } from './firewall.ts';
+import { localFirewallRules } from './firewall.ts';
 import { newInvitation, readLifetime, readPort, writeInvitation } from './invitation.ts';
 import { hostOf, type NodeFiles, PORT, readNode, tokenOf, watchdogOf, writeToken } from './join-token.ts';
 import { checkNodeName, notesAfterJoin } from './member-steps.ts';

@@ -1,6 +1,7 @@
 /** Detects this machine's firewall, and prints the commands that open the cluster's port. It never changes a firewall. */
 import process from 'node:process';
-import { isJson, sh } from '@systole/kernel';
+import { type Chain, firewalld, nftables, ufw } from '@systole/diagnostics/text/firewall';
+import { isJson } from '@systole/kernel';
 import { runFileSync } from '@systole/machine/system/run-file';
 
 const commandTimeoutMs = 5000;
@@ -10,25 +11,12 @@ function outputOf(program: string, ...args: readonly string[]): string {
   return runFileSync(program, args, { timeout: commandTimeoutMs, env }).stdout.trim();
 }
 
-interface Chain {
-  readonly family: string;
-  readonly table: string;
-  readonly name: string;
-  readonly hook?: string;
-  readonly policy?: string;
-}
-
 interface Ruleset {
   readonly nftables?: readonly {
     readonly chain?: Chain;
     readonly rule?: { readonly family: string; readonly table: string; readonly expr?: readonly object[] };
   }[];
 }
-
-export const zoneOption = (zone?: string): string => (zone === undefined ? '' : sh` --zone=${zone}`);
-
-const firewalld = (port: number, zone?: string): string =>
-  `firewall-cmd --permanent${zoneOption(zone)} --add-port=${port}/udp --add-port=${port}/tcp && firewall-cmd --reload`;
 
 /** These accept everything, or contain only containers and guests. */
 const irrelevantZones = ['trusted', 'docker', 'libvirt'];
@@ -62,18 +50,6 @@ export const localFirewalldRules = (command: (zone?: string) => string): readonl
       )
     : [];
 
-const ufw = (port: number): string => `ufw allow ${port}`;
-
-function nftables(port: number, { family, table, name }: Chain): string {
-  // iptables stores its rules in nftables, and rejects a table that nft has changed.
-  if (name === 'INPUT' && family !== 'inet') {
-    const program = family === 'ip6' ? 'ip6tables' : 'iptables';
-    const rules = ['udp', 'tcp'].map((protocol) => `${program} -I INPUT -p ${protocol} --dport ${port} -j ACCEPT`);
-    return `${rules.join(' && ')}   # then save the rules`;
-  }
-  return `${sh`nft insert rule ${family} ${table} ${name}`} meta l4proto '{ tcp, udp }' th dport ${port} accept   # also in /etc/nftables.conf`;
-}
-
 /** The rules for each input chain that may drop packets. `json` is the output of `nft --json list ruleset`. */
 export function nftablesRules(json: string, port: number): readonly string[] {
   const entries = (isJson(json) ? (JSON.parse(json) as Ruleset).nftables : undefined) ?? [];
@@ -95,23 +71,4 @@ export function localFirewallRules(port: number): readonly string[] {
   if (zoned.length > 0) return zoned;
   if (outputOf('ufw', 'status').startsWith('Status: active')) return [ufw(port)];
   return nftablesRules(outputOf('nft', '--json', 'list', 'ruleset'), port);
-}
-
-/** @param rules The commands for the firewall in that place, if it is known. */
-export function firewallAdvice(
-  place: string,
-  port: number,
-  rules: readonly string[] = [],
-  protocols = 'UDP and TCP',
-): string {
-  const lines =
-    rules.length > 0
-      ? rules
-      : [
-          `ufw:        ${ufw(port)}`,
-          `firewalld:  ${firewalld(port)}   # add --zone=ZONE unless the interface is in the default zone`,
-          `nftables:   ${nftables(port, { family: 'inet', table: 'filter', name: 'input' })}`,
-          'Also check the firewall or security group of the hypervisor or cloud.',
-        ];
-  return [`On ${place}, allow ${protocols} port ${port}:`, ...lines.map((line) => `  ${line}`)].join('\n');
 }

@@ -2,6 +2,7 @@
  * Forms a cluster with one command on each machine: `cluster init --start` or `--watchdog`, and `cluster join` with the token
  * that it prints. The cluster starts with one node and grows, so it never waits for a node, or fences one, that is not set up yet.
  */
+import { firewallAdvice } from '@systole/diagnostics/text/firewall';
 import { defined, SystoleError } from '@systole/kernel';
 import { setProperty } from '@systole/language/edits/edits';
 import { detectPlatform } from '../../host/platform.ts';
@@ -15,7 +16,7 @@ import { statusIfRunning } from './cluster.ts';
 import { disableUnitsAtBoot } from './boot-units.ts';
 import { contactWith, Conversation, type Exchanges } from './enrollment.ts';
 import { confirmDevices } from './fence-confirmation.ts';
-import { firewallAdvice, localFirewallRules } from './firewall.ts';
+import { localFirewallRules } from './firewall.ts';
 import { checkStartable, startNewNode } from './first-start.ts';
 import { dial, type Invitation, readInvitation } from './invitation.ts';
 import { addressOfInterface, readToken, shortHostName, type Token } from './join-token.ts';

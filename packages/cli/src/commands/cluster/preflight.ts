@@ -5,8 +5,9 @@
 import { createSocket, type Socket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { existsSync } from 'node:fs';
+import { zoneOption } from '@systole/diagnostics/text/firewall';
 import { runFileSync } from '@systole/machine/system/run-file';
-import { localFirewalldRules, zoneOption } from './firewall.ts';
+import { localFirewalldRules } from './firewall.ts';
 
 /** How long to listen for the cluster. Running nodes send a heartbeat every 50 ms, so this covers twenty of them. */
 const LISTEN_MS = 1000;

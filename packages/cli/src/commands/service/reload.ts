@@ -5,6 +5,7 @@ import type { ServiceParts } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
 import { noNode } from '@systole/language/edits/operation';
 import { isKnownToRun } from '@systole/pe/services';
+import { markLog } from '@systole/services/execution/logs';
 import { serviceNamed } from '@systole/services/parts';
 import { admitReload, judgeReload } from '@systole/services/steps/reload';
 import { reloadOrder } from '@systole/services/steps/restart-order';
@@ -12,9 +13,9 @@ import { reloadOptions } from '../../options/service-reload.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
+import { execute } from '../../shell/procedure.ts';
 import { noteIfNotProbed, runStandbyChecks } from '../../shell/release-checks.ts';
 import { until } from '../../shell/until.ts';
-import { markLog } from './report.ts';
 
 /** The members enforce shorter timeouts. This only catches one that hangs. */
 const stepTimeoutMs = 600_000;
@@ -59,11 +60,11 @@ export async function reload(context: Context, args: readonly string[]): Promise
     // The order is decided again before each node, because the address may have moved.
     const [node, ...left] = (await currentOrder()).filter((one) => order.includes(one) && !reloaded.includes(one));
     if (node === undefined) break;
-    const readLog = await markLog(context.client, name, node);
+    const readLog = await execute(context, markLog(name, node, Date.now()));
     const result = (await runStep(context, { name, step: 'reload', nodes: [node] })).get(node);
     const { problems, warning } = judgeReload(plan, node, result);
     if (warning !== undefined) context.remark(`warning: ${warning}`);
-    if (problems.length > 0) throw failure(name, problems, await readLog(), { node, reloaded, left });
+    if (problems.length > 0) throw failure(name, problems, await execute(context, readLog()), { node, reloaded, left });
     reloaded.push(node);
     for (const unit of result?.units ?? []) if (result?.confirmed?.includes(unit) !== true) unconfirmed.add(unit);
   }

@@ -1,9 +1,8 @@
 /** Reads the command lines of `service add` and `service set`. The table of options decides how each is parsed. */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { sh, SystoleError } from '@systole/kernel';
+import { defined, sh, SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/text/suggest';
-import type { SeenService } from '@systole/services/definition/concurrent-edit';
 import { wordsOf } from '@systole/services/definition/differences';
 import {
   type Definition,
@@ -15,18 +14,13 @@ import {
   type OptionValue,
   serviceOptions,
 } from '@systole/services/definition/options';
-import {
-  newRequest,
-  partialRequest,
-  type Removal,
-  type ServiceRequest,
-  shellName,
-} from '@systole/services/definition/request';
-import type { LoadedService } from '@systole/services/definition/stored';
+import { newRequest, type Removal, shellName } from '@systole/services/definition/request';
 import { nameProblem, type Parsed, parseDefinition, parseOptions } from '@systole/services/definition/validation';
+import type { DefineCommand, SetCommand } from '@systole/services/planning/command';
 import { addOptions, setOptions } from '../../options/service.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import { UsageError } from '../../shell/failure.ts';
+import { commandLine } from './command.ts';
 
 const example =
   '  For example: systole service add web --unit nginx --ip 10.0.0.100 --check http://localhost/ --stateless';
@@ -34,37 +28,37 @@ const setExample = '  For example: systole service set web --check http://localh
 
 const source = { resolvePath: (path: string) => resolve(path), nameOf: shellName };
 
-export interface Change {
-  /** What the author has seen. The default is the service as it is when the command begins. */
-  readonly seen?: SeenService;
-  readonly name: string;
-  /** It is called again after each wait, because the service may have changed. */
-  readonly requestFor: (service: LoadedService) => ServiceRequest;
-  readonly grows?: boolean;
-}
-
 /** By the name of the shell's option. */
 type Values = Readonly<Record<string, boolean | string | readonly string[] | undefined>>;
 
 /** @throws UsageError */
-export function readNewService(args: readonly string[]): ServiceRequest {
+export function readNewService(args: readonly string[]): DefineCommand {
   const { values, positionals } = readCommandOptions(args, addOptions, { allowPositionals: true });
   const name = nameIn(positionals, 'service add', example);
   const problem = nameProblem(name);
   if (problem !== undefined) throw new UsageError(problem);
-  return asUsage(() => newRequest(name, valid(parseDefinition(optionsIn(values, args), source))));
+  const definition = valid(parseDefinition(optionsIn(values, args), source));
+  try {
+    newRequest(name, definition);
+  } catch (error) {
+    throw error instanceof SystoleError && error.code === 'invalid' ? new UsageError(error.message) : error;
+  }
+  return { verb: 'add', name, definition, commandLine: commandLine('add', args) };
 }
 
 /** @throws UsageError */
-export function readChange(args: readonly string[]): Change {
+export function readChange(args: readonly string[]): SetCommand {
   const { values, positionals } = readCommandOptions(args, setOptions, { allowPositionals: true });
   const name = nameIn(positionals, 'service set', setExample);
   if (Object.keys(values).length === 0) throw new UsageError('service set: specify the settings to change', setExample);
   const given = valid(parseOptions(optionsIn(values, args), source));
   const removals = (values.unset ?? []).map((word) => removalOf(word, given));
   return {
+    verb: 'set',
     name,
-    requestFor: ({ current }) => asUsage(() => partialRequest(name, current, given, removals)),
+    definition: given,
+    removals,
+    commandLine: commandLine('set', args),
     grows: values.grow === true,
   };
 }
@@ -79,14 +73,6 @@ function nameIn([name, extra]: readonly string[], command: string, hint: string)
 function valid({ definition, problems: [problem] }: Parsed): Definition {
   if (problem === undefined) return definition;
   throw new UsageError(problem.text, problem.option === undefined ? example : undefined);
-}
-
-function asUsage(read: () => ServiceRequest): ServiceRequest {
-  try {
-    return read();
-  } catch (error) {
-    throw error instanceof SystoleError && error.code === 'invalid' ? new UsageError(error.message) : error;
-  }
 }
 
 function valueIn(values: Values, key: OptionKey): OptionValue {
@@ -119,8 +105,8 @@ function removalOf(word: string, given: Definition): Removal {
   if (key === undefined)
     throw new UsageError(`--unset: there is no option "${flag}"${didYouMean(flag, optionKeys.map(flagOf))}`);
   if (text === undefined && given[key] !== undefined) throw new UsageError(`--${flag} contradicts --unset ${flag}`);
-  if (text === undefined || serviceOptions[key].kind === 'variables') return { key, value: text };
+  if (text === undefined || serviceOptions[key].kind === 'variables') return { key, ...defined({ value: text }) };
   if (!isRepeatable(key)) throw new UsageError(`--unset: ${flag} has only one value; use --unset ${flag}`);
   const [value] = wordsOf(valid(parseOptions({ [key]: valueIn({ [flag]: [text] }, key) }, source)), key);
-  return { key, value };
+  return { key, ...defined({ value }) };
 }

@@ -9,11 +9,12 @@ import { manualEdits } from '@systole/services/definition/manual-edits';
 import { type Definition, flagOf, keysOf, mapOptions } from '@systole/services/definition/options';
 import { programKeys, programsOf } from '@systole/services/definition/programs';
 import { loadService } from '@systole/services/definition/stored';
+import { jobLines } from '@systole/services/jobs/describe';
 import { serviceNamed } from '@systole/services/parts';
 import { declarationAdvice, isUnknown } from '@systole/services/state/service-data';
+import { clusterTimeZone } from '../../host/time-zone.ts';
 import { table } from '../../render/table.ts';
 import type { Context } from '../../shell/context.ts';
-import { jobLines } from './jobs.ts';
 import { outcomeRows } from './last-outcome.ts';
 
 type Rows = readonly (readonly string[])[];
@@ -113,7 +114,7 @@ export async function show(context: Context, name: string): Promise<void> {
             ? ['failover waits for', `${failover.waitsFor ?? 'nothing'} (${failover.reason})`]
             : ['failover', `unavailable (${failover.obstacle})`],
         ]),
-    ...jobs.flatMap(jobLines),
+    ...jobs.flatMap((job) => jobLines(job, clusterTimeZone())),
   ];
   context.answer(facts, table(rows.map(([option = '', value = '']) => [`${option}:`, value])));
 }

@@ -29,7 +29,7 @@ export async function resourceParameter(context: Context, args: readonly string[
     const [address, second] =
       servicesOfConfiguration(configuration).find((one) => one.name === subject)?.addresses ?? [];
     if (address !== undefined && address.id !== subject && second === undefined && (await mayReadAll(context)))
-      return await (await import('./set.ts')).set(context, [subject, '--ip', ip]);
+      return await (await import('./change.ts')).set(context, [subject, '--ip', ip]);
   }
   await valueOf(context, 'resource param', 'parameters', args, findResource, (configuration, value) =>
     routeParameter(configuration, value, agentMetadata),

@@ -21,7 +21,7 @@ import { verifyOptions } from '../../options/service.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
-import { announce } from './report.ts';
+import { announce } from './command.ts';
 
 const pollMs = 1000;
 /** The agent looks for a request at every second monitor, and a monitor may take a minute. */

@@ -1,12 +1,12 @@
 /** Previews or applies one step of a stack file, with the same functions as the `service` and setup commands. */
 import type { Configuration } from '@systole/cib';
-import { defined } from '@systole/kernel';
+import { defined, sh } from '@systole/kernel';
 import { type Difference, differences } from '@systole/services/definition/differences';
 import { type Definition, withOptions } from '@systole/services/definition/options';
 import type { Context } from '../../shell/context.ts';
 import type { Terminal } from '../../shell/terminal.ts';
+import { runService } from '../service/command.ts';
 import { matchDefinition } from '../service/match.ts';
-import { remove } from '../service/remove.ts';
 import type { Step } from './plan.ts';
 
 export interface Outcome {
@@ -99,6 +99,11 @@ export async function applyStep(
     context.out(match.text);
     return match;
   }
-  await remove(context, name);
+  await runService(context, {
+    verb: 'remove',
+    name,
+    commandLine: sh`service remove ${name}`,
+    seen: defined({ definition: running?.definition }),
+  });
   return { action: 'removed', differences: [] };
 }

@@ -1,14 +1,10 @@
-/** The options of `service deploy` reach the procedure. The daemon is a fake that records and refuses every change. */
-import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:http';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
-import type { RollPlan } from '@systole/services/steps/restart-plan';
-import { expect, onTestFinished, test } from 'vitest';
+/** The options of `service deploy` reach the procedure. The daemon is a fake that plans, and refuses to start the procedure. */
+import { SystoleError } from '@systole/kernel';
+import type { ServiceCommand } from '@systole/services/planning/command';
+import { expect, test, vi } from 'vitest';
+import { plannedAll } from '../../../../services/test/planning/support.ts';
 import { cluster, factsOf, fence } from '../../../../status/test/resilience-support.ts';
-import { deploy } from '../../../src/commands/service/deploy.ts';
+import { deploy } from '../../../src/commands/service/change.ts';
 import { Context } from '../../../src/shell/context.ts';
 import { readOptions } from '../../../src/shell/options.ts';
 import { quietTerminal } from '../../support.ts';
@@ -20,40 +16,21 @@ const cib = cluster([
   'primitive web-ip ocf:systole:vip params ip=10.0.0.100',
   'colocation web-ip-with-web 1000: web-ip web',
 ]);
-const answer = {
-  ...factsOf(cib).report,
-  node: 'n1',
-  cib,
-  runsTasks: true,
-  members: [],
-  quorate: true,
-  cibVersion: '0.0.0',
-  transition: { state: 'idle' },
-};
-
-async function storedPlan(line: string): Promise<RollPlan> {
-  const directory = mkdtempSync(join(tmpdir(), 'systole-deploy-'));
-  const socket = join(directory, 'socket');
-  const posted: Promise<string>[] = [];
-  const daemon = createServer((request, response) => {
-    if (request.method === 'GET') return void response.end(JSON.stringify(answer));
-    posted.push(text(request));
-    response.writeHead(403).end(JSON.stringify({ error: { code: 'permission', message: 'read-only' } }));
-  });
-  onTestFinished(() => {
-    daemon.close().closeAllConnections();
-    rmSync(directory, { recursive: true });
-  });
-  await once(daemon.listen(socket), 'listening');
-  const context = new Context(readOptions([]).options, quietTerminal, socket);
-  await expect(deploy(context, line.split(' '))).rejects.toThrow('read-only');
-  return (JSON.parse((await posted[0]) ?? '') as { readonly input: RollPlan }).input;
-}
 
 test.for([
   ['web', { minUptimeMs: 5000, nodes: { length: 3 } }],
   ['web --min-uptime 2min --node n2', { minUptimeMs: 120_000, nodes: ['n2'] }],
   ['web --min-uptime 0', { minUptimeMs: 0 }],
-] as const)('service deploy %s', async ([line, plan]) => {
-  expect(await storedPlan(line)).toMatchObject(plan);
+] as const)('service deploy %s', async ([line, input]) => {
+  const client = {
+    cib: () => cib,
+    status: () => ({ ...factsOf(cib).report, quorate: true, cibVersion: '0.0.0', transition: { state: 'idle' } }),
+    getNetwork: () => ({}),
+    request: (_route: string, { commands }: { commands: ServiceCommand[] }) => ({ results: plannedAll(cib, commands) }),
+    startProcedure: vi.fn<() => Promise<never>>(() => Promise.reject(new SystoleError('permission', 'read-only'))),
+  };
+  const context = new Context(readOptions([]).options, quietTerminal, '/nowhere');
+  vi.spyOn(context, 'client', 'get').mockReturnValue(client as unknown as Context['client']);
+  await expect(deploy(context, line.split(' '))).rejects.toThrow('read-only');
+  expect(client.startProcedure.mock.lastCall).toMatchObject([{ input }]);
 });

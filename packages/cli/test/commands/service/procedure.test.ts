@@ -4,8 +4,7 @@ import { type Procedure, withProcedure } from '@systole/cib';
 import { newProcedure, progressOf, withProgress } from '@systole/procedures/driven-record';
 import { expect, test, vi } from 'vitest';
 import { cluster, factsOf, fence } from '../../../../status/test/resilience-support.ts';
-import { runService } from '../../../src/commands/service/procedure.ts';
-import { needSuccess } from '../../../src/commands/service/report.ts';
+import { runService } from '../../../src/commands/service/command.ts';
 import { Context } from '../../../src/shell/context.ts';
 import { readOptions } from '../../../src/shell/options.ts';
 import { quietTerminal } from '../../support.ts';
@@ -24,6 +23,9 @@ test('an interrupted command that was rolled back has failed, and its outcome is
       transition: { state: 'idle' },
     }),
     getNetwork: () => ({}),
+    request: () => ({
+      results: [{ messages: [], plan: { work: { type: 'procedure', claim, report: { verb: 'changed' } } } }],
+    }),
     startProcedure: ({ runId }: { readonly runId: string }) => {
       procedure = newProcedure(claim, { runId, user: 'root', holder: 'n1' }, Date.now());
       process.emit('SIGINT');
@@ -42,7 +44,7 @@ test('an interrupted command that was rolled back has failed, and its outcome is
   const context = new Context(readOptions([]).options, quietTerminal, '/nowhere');
   vi.spyOn(context, 'client', 'get').mockReturnValue(client as unknown as Context['client']);
   await expect(
-    needSuccess(context, 'web', await runService(context, claim), { verb: 'changed' }),
+    runService(context, { verb: 'set', name: 'web', definition: {}, commandLine: 'apply' }),
   ).rejects.toMatchObject({
     code: 'failed',
     message: 'interrupted\nweb was not changed.',

@@ -1,6 +1,6 @@
 /**
  * The process that answers expensive queries: those that need the policy engine or the history of all
- * nodes, and the trials of large requests. It is a process instead of a thread, so that running out of memory kills only it. It has no socket, and caches
+ * nodes, the plans of `service` commands, and the trials of large requests. It is a process instead of a thread, so that running out of memory kills only it. It has no socket, and caches
  * the last CIB and history that it received.
  */
 import process from 'node:process';
@@ -13,12 +13,14 @@ import { setProcessName } from '@systole/linux/system/process-name';
 import { agentCatalog } from './agent-catalog.ts';
 import type { AnswerMessage, QuestionMessage } from './messages.ts';
 import { MemberHistory } from './member-history.ts';
+import type { PlanningSessions } from './planning-sessions.ts';
 import { runTrial } from './request-trial.ts';
 
 setProcessName('systole-queries');
 
 const agents = agentCatalog(JSON.parse(process.argv[2] ?? '') as AgentPlaces);
 let knownCib: Cib | undefined;
+let sessions: PlanningSessions | undefined;
 let knownHistory: MemberHistory | undefined;
 
 const post = (message: AnswerMessage): void => {
@@ -37,6 +39,10 @@ async function answer(message: QuestionMessage): Promise<QuestionOutcome> {
     return { ok: true, value: answerTimelineQuestion(timeline, await knownHistory.upTo(now)) };
   }
   knownCib = message.cib ?? knownCib;
+  if ('planning' in message) {
+    sessions ??= new (await import('./planning-sessions.ts')).PlanningSessions(agents);
+    return sessions.advance(message.planning, knownCib);
+  }
   if (knownCib === undefined) throw new Error('no CIB has been received');
   if ('trial' in message) return { ok: true, value: await runTrial(message.trial, knownCib) };
   return answerQuestion(message.question, knownCib, message.present, agents);

@@ -16,13 +16,14 @@ import type { PlanningJob } from '@systole/compat/call/planning';
 import type { AgentPlaces } from '@systole/ra';
 import { endProtection } from '@systole/linux/processes/oom-protection';
 import type { AnswerMessage, PackedHistory, QuestionMessage, HistoryContext } from './messages.ts';
+import type { PlanningProgress, PlanningStep } from './planning-sessions.ts';
 import type { Trial, TrialResult } from './request-trial.ts';
 
 const program = new URL('./answers-process.ts', import.meta.url);
 
 const memoryMaxMb = 768;
 const answerMs = 10_000;
-/** Scripts and agents rely on Pacemaker's tools, so those get as long as a decision of the DC. */
+/** Scripts and agents rely on Pacemaker's tools and on `service` commands, so those get as long as a decision of the DC. */
 const toolMs = 30_000;
 const waitingMax = 8;
 /** The process uses about 50 MB. It stays for an operator's next query, but not after the daemon's own analyses. */
@@ -30,7 +31,7 @@ const operatorIdleMs = 5 * 60_000;
 const backgroundIdleMs = 2000;
 /** Sending a large CIB blocks the daemon's main thread, so it is limited to 1/10 of the time. */
 const handOverShare = 10;
-/** Queries yield to the services. Tools and trials do not, because a caller that waits for one would time out on a busy node. */
+/** Queries yield to the services. Tools, plans and trials do not, because a caller that waits for one would time out on a busy node. */
 const nice = { query: 10, tool: 0 };
 
 /** A message without its id. */
@@ -72,6 +73,13 @@ export class Answers {
     return (await this.#inTurn(() => ({ trial, ...this.#unlessCached(cib) }), '')) as QuestionOutcome<TrialResult>;
   }
 
+  /** Advances the planning of `service` commands. The first step needs the CIB. The sessions have their own limit, so no step is refused. */
+  async plan(planning: PlanningStep, cib?: Cib): Promise<QuestionOutcome<PlanningProgress>> {
+    const outcome = await this.#enqueue(() => ({ planning, ...(cib && this.#unlessCached(cib)) }), 'service');
+    if (outcome.ok || outcome.code !== 'timedOut') return outcome as QuestionOutcome<PlanningProgress>;
+    return { ok: false, code: 'failed', message: 'planning exceeded its time or memory limit; nothing was changed' };
+  }
+
   #unlessCached(cib: Cib): { readonly cib?: Cib } {
     const isCached = cib === this.#cib;
     this.#cib = cib;
@@ -111,6 +119,10 @@ export class Answers {
       const message = 'too many queries are waiting; try again in a moment';
       return { ok: false, code: 'tooMany', message, details: { retryMs: 1000 } };
     }
+    return await this.#enqueue(prepare, shell);
+  }
+
+  async #enqueue(prepare: () => Unnumbered<QuestionMessage>, shell: string): Promise<QuestionOutcome> {
     this.#waiting += 1;
     const answered = this.#turn.then(async () => {
       clearTimeout(this.#idle);
@@ -144,7 +156,8 @@ export class Answers {
     }
     const id = this.#next++;
     const message: QuestionMessage = { id, ...prepare() };
-    prioritize(child, 'job' in message || 'trial' in message ? nice.tool : nice.query);
+    const isTool = 'job' in message || 'planning' in message;
+    prioritize(child, isTool || 'trial' in message ? nice.tool : nice.query);
     return new Promise((resolve) => {
       const end = (outcome: QuestionOutcome): void => {
         clearTimeout(late);
@@ -167,7 +180,7 @@ export class Answers {
         const { id: of, outcome } = answer as AnswerMessage;
         if (of === id) end(outcome);
       };
-      const late = setTimeout(giveUp, 'job' in message ? toolMs : answerMs);
+      const late = setTimeout(giveUp, isTool ? toolMs : answerMs);
       child.on('message', newer);
       child.once('exit', giveUp);
       const begin = process.threadCpuUsage();

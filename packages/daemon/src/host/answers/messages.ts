@@ -6,6 +6,7 @@ import type { EventRow } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { PlanningJob } from '@systole/compat/call/planning';
 import type { Part } from '@systole/node';
+import type { PlanningStep } from './planning-sessions.ts';
 import type { Trial } from './request-trial.ts';
 
 /** The members' histories, still compressed. */
@@ -26,6 +27,7 @@ export interface HistoryContext extends Pick<MergedHistory, 'now' | 'services'> 
 export type QuestionMessage = { readonly id: number } & (
   | { readonly question: Question; readonly present: Present; readonly cib?: Cib }
   | { readonly trial: Trial; readonly cib?: Cib }
+  | { readonly planning: PlanningStep; readonly cib?: Cib }
   | { readonly job: PlanningJob }
   | ({ readonly timeline: TimelineQuestion; readonly history?: PackedHistory } & HistoryContext)
 );

@@ -1,6 +1,7 @@
 /** The daemon as the routes see it. It is an interface, so that routes can be tested without sockets or a cluster. */
 import type { IncomingMessage } from 'node:http';
 import type {
+  ActionProgress,
   ConsoleAccess,
   ConsoleRequest,
   MetricsAccess,
@@ -13,7 +14,8 @@ import type {
 } from '@systole/api';
 import type { Answer } from '@systole/crm';
 import type { Answers } from '../../host/answers/answers.ts';
-import type { ServiceCommands } from '../../host/answers/service-commands.ts';
+import type { ServiceCommand } from '@systole/services/planning/command';
+import type { ServicePlan } from '@systole/services/planning/plan';
 import type { NodeRequest } from '@systole/node';
 import type { RecordEvent } from '../../host/storage/event-log.ts';
 import type { SignIn } from '../sessions/sign-in.ts';
@@ -29,12 +31,35 @@ export interface Caller {
   readonly isPrivileged: boolean;
 }
 
+/** What a `service` command has to say when its procedure or job has started, or when it has ended. */
+export interface CommandReport extends Pick<ServicePlan, 'action' | 'differences' | 'steps' | 'digests'> {
+  readonly text: string;
+  readonly remarks: readonly string[];
+  readonly runId?: string;
+}
+
+export type CommandAnswer = { readonly ok: true; readonly value: CommandReport } | Extract<Answer, { ok: false }>;
+
+/** Without a procedure or job, both are the same answer. */
+export interface RunningCommand {
+  /** When its procedure or job has started. */
+  readonly started: CommandAnswer;
+  readonly ended: Promise<CommandAnswer>;
+}
+
 export interface Backend extends StatusSources {
   /** Runs explanations, plans and history queries in a separate process. */
-  readonly answers: Pick<Answers, 'ask' | 'askHistory' | 'askTool' | 'tryRequest'>;
+  readonly answers: Pick<Answers, 'ask' | 'askHistory' | 'askTool' | 'plan' | 'tryRequest'>;
   /** Stores a new version of a service's files or release. @throws SystoleError with the reason for a refusal. */
   readonly createVersion: (request: NewVersionRequest) => Promise<NewVersion>;
-  readonly services: Pick<ServiceCommands, 'run'>;
+  /** Executes a `service` command for the API or the console. */
+  readonly services: {
+    readonly run: (
+      command: ServiceCommand,
+      caller: Caller,
+      onProgress?: (progress: ActionProgress) => void,
+    ) => Promise<RunningCommand>;
+  };
   /** The status cache that all clients share. */
   readonly status: SharedStatus;
   readonly request: (request: NodeRequest) => Promise<Answer>;

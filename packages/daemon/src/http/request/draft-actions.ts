@@ -17,8 +17,6 @@ import type {
   OutcomeRequest,
   Plan,
   ResourceRow,
-  ServiceCommand,
-  ServiceCommandReport,
   ServiceDraft,
   StatusReport,
 } from '@systole/api';
@@ -33,9 +31,9 @@ import { defined, ok } from '@systole/kernel';
 import { cleanUpTargets } from '@systole/language/edits/clean-up';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import type { NodeRequest } from '@systole/node';
-import type { CommandAnswer } from '../../host/answers/service-commands.ts';
+import type { ServiceCommand } from '@systole/services/planning/command';
 import { afterWaiting, awaitStandby, waitingText } from './await-standby.ts';
-import type { Backend } from './backend.ts';
+import type { Backend, CommandAnswer, CommandReport } from './backend.ts';
 import type { CallerAccess } from './caller-access.ts';
 import { followRequest, snapshotFor } from './follow-request.ts';
 import { newProblems } from './new-problems.ts';
@@ -272,7 +270,7 @@ export class DraftActions {
     const before = await access.currentStatus();
     const key = keyOf(shown, access);
     const waiting = Promise.withResolvers<Answer>();
-    const running = this.#backend.services.run(command, access.caller.user, (progress) => {
+    const running = this.#backend.services.run(command, access.caller, (progress) => {
       this.#progress.set(key, progress);
       if (progress.waitsFor !== undefined) waiting.resolve(ok(progress satisfies Done));
     });
@@ -355,7 +353,7 @@ export class DraftActions {
   }
 
   async #dryRun(command: ServiceCommand, { caller }: CallerAccess): Promise<CommandAnswer> {
-    return (await this.#backend.services.run({ ...command, isDryRun: true }, caller.user)).started;
+    return (await this.#backend.services.run({ ...command, isDryRun: true }, caller)).started;
   }
 
   async #planCommand(
@@ -487,7 +485,7 @@ function refuse(access: CallerAccess, command: string, message: string): Refusal
   return { ok: false, code: 'refused', message };
 }
 
-const withFiles = (sameness: string, dryRun: ServiceCommandReport | undefined): string =>
+const withFiles = (sameness: string, dryRun: CommandReport | undefined): string =>
   JSON.stringify([sameness, dryRun?.digests]);
 
 const keyOf = (shown: string, { caller }: CallerAccess): string => `${caller.user} ${shown}`;

@@ -8,13 +8,14 @@ import type { Answer } from '@systole/crm';
 import { SystoleError } from '@systole/kernel';
 import { type Context, Hono } from 'hono';
 import type { SessionToken } from '../sessions/session-token.ts';
+import type { Caller } from './backend.ts';
 import { parseBody, readBody, untriedMax } from './body.ts';
 import type { CallerAccess } from './caller-access.ts';
 import { JsonCounter } from './value-counters.ts';
 
 export type Environment = {
-  /** Supplied by the HTTP server. Absent for requests that do not come through a socket. */
-  Bindings: { readonly incoming?: IncomingMessage };
+  /** The HTTP server supplies `incoming`, and only the daemon's own client supplies `caller`. */
+  Bindings: { readonly incoming?: IncomingMessage; readonly caller?: Caller };
   Variables: {
     readonly access: CallerAccess;
     /** The session token of a console user. */

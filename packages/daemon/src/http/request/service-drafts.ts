@@ -1,15 +1,15 @@
-/** The console's drafts that run a `service` command of the shell: their preview is its dry run, and their outcome its answer. */
-import type { ActionOutcome, ConsoleDraft, Plan, Release, ServiceCommand, ServiceDraft } from '@systole/api';
+/** The console's drafts that run a `service` command: their preview is its dry run, and their outcome its answer. */
+import type { ActionOutcome, ConsoleDraft, Plan, Release, ServiceDraft } from '@systole/api';
 import { type Configuration, formatVersion, servicesOfConfiguration } from '@systole/cib';
 import { defined, sh, SystoleError } from '@systole/kernel';
 import { withEdits } from '@systole/services/definition/concurrent-edit';
 import { equivalentCommand, stackEntry } from '@systole/services/definition/equivalents';
 import type { Definition } from '@systole/services/definition/options';
 import { definitionOf } from '@systole/services/definition/stored';
-import { nameProblem, parseDefinition, parseOptions } from '@systole/services/definition/validation';
+import { nameProblem, type Parsed, parseDefinition, parseOptions } from '@systole/services/definition/validation';
 import { serviceNamed } from '@systole/services/parts';
-import type { CommandAnswer } from '../../host/answers/service-commands.ts';
-import type { Backend } from './backend.ts';
+import type { ServiceCommand } from '@systole/services/planning/command';
+import type { Backend, CommandAnswer } from './backend.ts';
 import { configurationAt } from './rollback.ts';
 
 export const isServiceDraft = (draft: ConsoleDraft): draft is ServiceDraft => 'service' in draft;
@@ -21,12 +21,17 @@ export const isOperating = (draft: ServiceDraft): boolean =>
   draft.act === 'run' || (draft.act === 'deploy' && releaseOf(draft) === undefined);
 
 /** @throws SystoleError `invalid`, with the problem of each option in its details. */
-export function validDefinition(name: string, given: unknown, parse = parseDefinition): Definition {
-  const { definition, problems } = parse(given);
-  const texts = [nameProblem(name) ?? [], problems.map(({ text }) => text)].flat();
+function valid({ definition, problems }: Parsed, ofName?: string): Definition {
+  const texts = [ofName ?? [], problems.map(({ text }) => text)].flat();
   if (texts.length > 0) throw new SystoleError('invalid', texts.join('\n'), { details: { problems } });
   return definition;
 }
+
+export const validDefinition = (name: string, given: unknown): Definition =>
+  valid(parseDefinition(given), nameProblem(name));
+
+/** Some options of an existing service. */
+export const validOptions = (given: unknown): Definition => valid(parseOptions(given));
 
 export interface PreparedCommand {
   readonly command: ServiceCommand;
@@ -49,7 +54,13 @@ export function prepareCommand(backend: Pick<Backend, 'node'>, draft: ServiceDra
     const release = releaseOf(draft);
     const options = Object.entries(release ?? {}).map(([key, value]) => ` ${sh`--${key} ${value}`}`);
     return {
-      command: { verb: draft.act, name, ...defined({ release }) },
+      command: {
+        verb: draft.act,
+        name,
+        commandLine: sh`service ${draft.act} ${name}`,
+        ...defined({ release }),
+        ...(draft.act === 'remove' && { seen: { definition: current } }),
+      },
       sameness,
       plan: {
         ...plan,
@@ -61,17 +72,14 @@ export function prepareCommand(backend: Pick<Backend, 'node'>, draft: ServiceDra
   const definition =
     draft.base === undefined
       ? validDefinition(name, draft.definition)
-      : withEdits(
-          current,
-          existing(configurationAt(backend, draft.base), name),
-          validDefinition(name, draft.definition, parseOptions),
-        );
+      : withEdits(current, existing(configurationAt(backend, draft.base), name), validOptions(draft.definition));
+  const commandLine = equivalentCommand(configuration, name, definition);
   return {
-    command: { verb: 'match', name, definition, seen: isNew ? {} : { definition: current } },
+    command: { verb: 'match', name, commandLine, definition, seen: isNew ? {} : { definition: current } },
     sameness,
     plan: {
       ...plan,
-      command: `systole ${equivalentCommand(configuration, name, definition)}`,
+      command: `systole ${commandLine}`,
       stackEntry: stackEntry(name, definition),
     },
   };

@@ -3,6 +3,7 @@ import { consoleRoutes, type DefinedService, type ServiceForm } from '@systole/a
 import { defined, ok, SystoleError } from '@systole/kernel';
 import { seenIn } from '@systole/services/definition/concurrent-edit';
 import { withoutSecrets } from '@systole/services/definition/differences';
+import { equivalentCommand } from '@systole/services/definition/equivalents';
 import { manualEdits } from '@systole/services/definition/manual-edits';
 import { optionKeys, serviceOptions } from '@systole/services/definition/options';
 import { loadService } from '@systole/services/definition/stored';
@@ -39,10 +40,12 @@ export function serviceDefinitionHandlers(backend: Backend) {
       const definition = validDefinition(body.name, body.definition);
       const configuration = base === undefined ? backend.node.cib.configuration : configurationAt(backend, base);
       const seen = seenIn(configuration, body.name);
-      const { started } = await backend.services.run({ ...body, verb: 'match', definition, seen }, access.caller.user);
+      const commandLine = equivalentCommand(backend.node.cib.configuration, body.name, definition);
+      const command = { ...body, verb: 'match', commandLine, definition, seen } as const;
+      const { started } = await backend.services.run(command, access.caller);
       if (!started.ok) return started;
-      const { match = { action: 'unchanged', differences: [] }, remarks, runId } = started.value;
-      return ok({ ...match, remarks, ...defined({ runId }) });
+      const { action, differences, remarks, runId } = started.value;
+      return ok({ action: action === 'removed' ? 'changed' : action, differences, remarks, ...defined({ runId }) });
     },
   } satisfies SomeHandlers;
 }

@@ -1,0 +1,95 @@
+/** Asks all members about the programs and the addresses of a service. */
+import type { ServiceSurveyRequest } from '@systole/api';
+import { servicesOfConfiguration } from '@systole/cib';
+import type { Program } from '@systole/diagnostics/findings/programs';
+import { defined } from '@systole/kernel';
+import type { Definition } from '../definition/options.ts';
+import type { SurveyedNode, Surveys } from '../definition/preflight.ts';
+import { ipsOf, isSameIp, isSameProgram, programsOf, targetOf, withPrograms } from '../definition/programs.ts';
+import type { ServiceRequest } from '../definition/request.ts';
+import { aliasedUnit } from '../definition/unit-installation.ts';
+import type { Planner, Planning } from './planner.ts';
+import { anyProgram, survey } from './survey.ts';
+
+/** Why a change cannot be made while a member is offline, if so. Anything else is checked when that member returns. */
+function whyEveryNodeIsNeeded(definition: Definition, current: Definition | undefined): string | undefined {
+  if (definition.stateless) return undefined;
+  const known = programsOf(current ?? {});
+  const program = programsOf(definition).find(
+    (one) => one.kind !== 'command' && !known.some((other) => isSameProgram(one, other)),
+  );
+  if (program !== undefined) return `may start a second copy of ${program.value} at boot`;
+  const seeksData = current === undefined && definition['local-data'] && definition['data-from'] === undefined;
+  return seeksData ? 'may have the data; specify --data-from' : undefined;
+}
+
+/**
+ * Surveys each program, and each address that the request names. Returns the request with the real names of its units.
+ *
+ * @param current The definition of the service, if it exists.
+ */
+export function* surveyNodes(
+  planner: Planner,
+  request: ServiceRequest,
+  current?: Definition,
+): Planning<{ readonly request: ServiceRequest; readonly surveys: Surveys }> {
+  const { name, definition, named } = request;
+  const { configuration } = planner.cib;
+  const wanted = programsOf(definition);
+  const { volume } = servicesOfConfiguration(configuration).find((one) => one.name === name) ?? {};
+  const home = current === undefined ? undefined : definition['data-from'];
+  const canRun = (member: string): boolean =>
+    volume?.copies.some(({ node }) => node === member) ?? (home === undefined || member === home);
+  const members = planner.status.nodes.filter((one) => one.kind === 'member' && canRun(one.name));
+  planner.progress(`Checking ${members.map((one) => one.name).join(', ')} …`);
+  const [unchecked, postponed] = [new Set<string>(), new Set<string>()];
+  const risk = whyEveryNodeIsNeeded(definition, current);
+  function* ask(question: ServiceSurveyRequest): Planning<readonly SurveyedNode[]> {
+    const found = yield* survey({ ...question, isFull: true });
+    const nodes = found.nodes.flatMap(({ installation, ...rest }) =>
+      installation && canRun(rest.node) ? { ...rest, installation } : [],
+    );
+    for (const { name: member, maintenance } of members) {
+      const { reason } = found.missing.find(({ node }) => node === member) ?? {};
+      if (maintenance === true) unchecked.add(`${member} is in maintenance`);
+      else if (nodes.some(({ node }) => node === member)) continue;
+      else if (reason === undefined && risk === undefined) postponed.add(member);
+      else unchecked.add(`${member} cannot be checked: ${reason ?? `it is offline, and ${risk}`}`);
+    }
+    return nodes;
+  }
+  const isNew = (ip: string): boolean => current?.ip?.some((one) => isSameIp(one, ip)) !== true;
+  const ips = ipsOf(definition).filter((ip) => isNew(ip) || named.has('nic'));
+  const programs: Surveys['programs'][number][] = [];
+  for (const [index, given] of wanted.entries()) {
+    // The check of an existing service may be meant for its new settings.
+    const url = current === undefined && index === wanted.length - 1 ? definition.check : undefined;
+    const about = (program: Program) =>
+      ask({ ...targetOf(name, definition, program), ...defined({ address: ips[index], url }) });
+    const nodes = yield* about(given);
+    const unit = given.kind === 'unit' ? aliasedUnit(given.value, nodes, configuration) : undefined;
+    if (unit !== undefined)
+      planner.remark(
+        `note: ${given.value} is an alias of ${unit}. Disabling the unit removes the alias, so use ${unit} from now on`,
+      );
+    const program = { ...given, value: unit ?? given.value };
+    programs.push({ program, nodes: unit === undefined ? nodes : yield* about(program) });
+  }
+  const addresses: Surveys['addresses'][number][] = [];
+  for (const [index, ip] of ips.entries())
+    addresses.push({
+      ip,
+      isNew: isNew(ip),
+      nodes: programs[index]?.nodes ?? (yield* ask({ name, ...anyProgram, address: ip })),
+    });
+  return {
+    request: {
+      ...request,
+      definition: withPrograms(
+        definition,
+        programs.map(({ program }) => program),
+      ),
+    },
+    surveys: { programs, addresses, unchecked: [...unchecked], postponed: [...postponed] },
+  };
+}

@@ -1,0 +1,83 @@
+/** The shell, the API and the console really add, change and remove services, with one planner and one procedure. */
+import { consoleRoutes, type Plan, routes, type ServiceMatch } from '@systole/api';
+import { definitionOf } from '@systole/services/definition/stored';
+import { expect, test } from 'vitest';
+import { node } from '../../packages/services/test/definition/support.ts';
+import { OperatedCluster } from './operated-cluster.ts';
+
+async function unfenced(): Promise<OperatedCluster> {
+  const cluster = new OperatedCluster();
+  cluster.surveys = ['n1', 'n2', 'n3'].map((name) => node(name));
+  expect(await cluster.shell('--force configure property fencing-enabled=false')).toBeUndefined();
+  return cluster;
+}
+
+const stack = (services: Readonly<Record<string, string>>): string =>
+  JSON.stringify({
+    services: Object.fromEntries(
+      Object.entries(services).map(([name, value]) => [
+        name,
+        { commands: name, 'no-data': true, check: 'true', env: { A: value } },
+      ]),
+    ),
+  });
+
+const valueOf = ({ nodes }: OperatedCluster, name: string): string | undefined =>
+  definitionOf(nodes.node('n1').cib.configuration, name).env?.['A'];
+
+test('a stack file adds, changes and removes services, and then matches', async () => {
+  const cluster = await unfenced();
+  expect(await cluster.shell('apply -', stack({ shop: '1', blog: '1' }))).toBeUndefined();
+  expect(cluster.output.out).toBe('Applied: shop (added), blog (added)\n');
+  expect(cluster.running.size).toBe(2);
+  expect(await cluster.shell('diff -', stack({ shop: '2' }))).toBe('exit status 8');
+  expect(await cluster.shell('apply -', stack({ shop: '2' }))).toContain('the file omits blog; nothing was changed');
+  expect(await cluster.shell('apply - --prune', stack({ shop: '2' }))).toBeUndefined();
+  expect([valueOf(cluster, 'shop'), ...cluster.running]).toEqual(['2', expect.stringMatching(/^shop-server on/)]);
+  expect(await cluster.shell('apply -', stack({ shop: '2' }))).toBeUndefined();
+  expect(cluster.output.out).toBe('the cluster matches the file\n');
+});
+
+test('a change whose start fails is rolled back', async () => {
+  const cluster = await unfenced();
+  expect(await cluster.shell('service add shop --command run --no-data --check true --env A=1')).toBeUndefined();
+  expect(cluster.output.out).toMatch(/^shop is running on n\d\.\n$/);
+  cluster.failsToStart = () => valueOf(cluster, 'shop') === '2';
+  expect(await cluster.shell('service set shop --env A=2')).toMatch(
+    /shop was not changed; it has its previous settings\.$/,
+  );
+  expect(cluster.output.error).toMatch(/^Checking n1, n2, n3 …\n.*The command will change shop:.*Rolling back …\n$/s);
+  expect([valueOf(cluster, 'shop'), cluster.running.size]).toEqual(['1', 1]);
+});
+
+test('the API answers when its procedure has begun, and the console previews and removes the service', async () => {
+  const cluster = await unfenced();
+  const request = { name: 'shop', definition: { commands: 'run', 'no-data': true, check: 'true' } };
+  expect(await cluster.post<ServiceMatch>(routes.matchService.path, request)).toMatchObject({
+    action: 'added',
+    differences: expect.arrayContaining([{ option: 'command', before: [], after: ['run'] }]),
+    remarks: expect.arrayContaining([expect.stringContaining('fencing is disabled')]),
+    runId: expect.any(String),
+  });
+  const draft = { act: 'remove', service: 'shop' } as const;
+  expect((await cluster.post<Plan>(consoleRoutes.plan, draft)).error).toBeUndefined();
+  expect(await cluster.shell('service set shop --env A=1')).toBeUndefined();
+  expect(await cluster.consoleOutcome(draft)).toMatchObject({
+    isFulfilled: true,
+    answer: 'shop was stopped and removed.',
+  });
+  expect(cluster.running.size).toBe(0);
+});
+
+test('on a terminal, the questions of a plan are asked before anything changes', async () => {
+  const cluster = await unfenced();
+  const add = 'service add shop --command run --check true';
+  cluster.answers.push('cancel');
+  expect(await cluster.shell(add)).toContain('shop was not added');
+  cluster.answers.push('shared-data');
+  expect(await cluster.shell(add)).toBeUndefined();
+  expect(definitionOf(cluster.nodes.node('n1').cib.configuration, 'shop')['shared-data']).toBe(true);
+  cluster.answers.push('no');
+  expect(await cluster.shell('service remove shop')).toBeUndefined();
+  expect([cluster.output.out, cluster.running.size]).toEqual(['', 1]);
+});
