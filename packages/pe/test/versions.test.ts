@@ -1,5 +1,5 @@
 /** A node that lacks the current version of a service neither starts nor serves it, unless the service would otherwise be down. */
-import { nodeFacts, versionMetaNames, type VersionState, withAssignment } from '@systole/cib';
+import { nodeFacts, versionMetaNames, type VersionReport, type VersionState, withAssignment } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { next, running } from './support/running.ts';
 
@@ -10,14 +10,21 @@ clone site wiki meta hot-standby=true allow-duplicates=true
 primitive ip ocf:test:ip meta allow-duplicates=true
 colocation follow inf: ip site`;
 
-/** `stale` is a report that precedes the current version. `keeping` is that of a node which is replacing its instance's release. */
-type States = readonly (VersionState | 'stale' | 'keeping' | undefined)[];
+const special: Readonly<Record<string, VersionReport>> = {
+  /** It precedes the current version. */
+  stale: { state: 'ready', version: old },
+  /** The node is replacing its instance's release. */
+  keeping: { state: 'updating', keepsInstance: true },
+  slow: { state: 'overdue', isInstalling: true },
+  retrying: { state: 'failed', isInstalling: true },
+};
+
+type States = readonly (VersionState | 'stale' | 'keeping' | 'slow' | 'retrying' | undefined)[];
 
 function changesWith(script: string, states: States, later = ''): readonly string[] {
   const cluster = running(script);
   for (const [index, state] of states.entries()) {
-    const special = { stale: { state: 'ready', version: old }, keeping: { state: 'updating', keepsInstance: true } };
-    const release = state === 'stale' || state === 'keeping' ? special[state] : { state, version: current };
+    const release = special[state ?? ''] ?? { state, version: current };
     if (state !== undefined)
       cluster.setAttribute(`n${index + 1}`, `${nodeFacts.versions.name}site`, JSON.stringify({ release }));
   }
@@ -39,6 +46,8 @@ test.for<readonly [States, string | undefined]>([
   [[undefined, 'failed', 'overdue'], undefined],
   [['failed', 'overdue', 'failed'], 'n1'],
   [['ready', 'keeping', 'untested'], undefined],
+  [['slow', 'retrying', 'slow'], undefined],
+  [['slow', 'retrying', 'failed'], 'n3'],
 ])('with the states %j, a service starts on %s', ([states, node]) => {
   expect(starting(single, states)).toEqual(node === undefined ? [] : [`start ip ${node}`, `start wiki ${node}`]);
 });
@@ -50,6 +59,7 @@ test('a current node that a colocation rules out is no alternative', () => {
 
 test('a running service stays where it is', () => {
   expect(changesWith(single, ['failed', 'ready', 'ready'])).toEqual([]);
+  expect(changesWith(single, ['slow', 'ready', 'ready'])).toEqual([]);
   expect(changesWith(standby, ['failed', 'failed', 'failed'])).toEqual([]);
 });
 
@@ -58,6 +68,7 @@ test('a hot standby starts only on current nodes, or else on all', () => {
     starting(standby, states).flatMap((one) => /start wiki\S* (n\d)/.exec(one)?.[1] ?? []);
   expect(nodesOf(['failed', 'ready', 'updating'])).toEqual(['n2']);
   expect(nodesOf(['failed', 'failed', 'overdue'])).toHaveLength(3);
+  expect(nodesOf(['retrying', 'failed', 'slow'])).toEqual(['n2']);
 });
 
 test('the address leaves an outdated instance, but not one that reloads or has yet to report', () => {

@@ -65,6 +65,8 @@ export interface VersionReport extends Drift {
   readonly problem?: { readonly version: string; readonly text: string; readonly isInterrupted?: true };
   /** A procedure is replacing the release of the instance that was running here, so the service starts on no other node. */
   readonly keepsInstance?: true;
+  /** A node that is `overdue` or `failed` is changing its files or release, so it is not even a last resort. */
+  readonly isInstalling?: true;
   /** The directory with copies of the files that the latest installation has replaced, if they were in no version. */
   readonly saved?: SavedFiles;
 }

@@ -14,6 +14,10 @@ function versionedIn({ cib, nodes }: ClusterState): ReadonlySet<string> {
 export const keepersOf = ({ configId }: Instance, nodes: readonly Node[]): readonly Node[] =>
   nodes.filter(({ attributes }) => readFact(attributes, nodeFacts.versions, configId)?.release?.keepsInstance === true);
 
+/** Whether a node that would be a last resort is in the middle of an installation. */
+export const isInstallingOn = ({ attributes }: Node, { configId }: Instance): boolean =>
+  Object.values(readFact(attributes, nodeFacts.versions, configId) ?? {}).some(({ isInstalling }) => isInstalling);
+
 /** Undefined if the service has no versions. A remote node never gets any. */
 export function fitnessIn(state: ClusterState, { configId }: Instance): ((node: Node) => Fitness) | undefined {
   if (!versionedServices.getOrInsertComputed(state, versionedIn).has(configId)) return undefined;

@@ -1,6 +1,7 @@
 /**
  * Keeps a service off the nodes that lack its current files or release. A start waits for a node that is catching up. A node that
- * cannot catch up is used only if no other one can run the service, because an old version is better than an outage.
+ * cannot catch up is used only if no other one can run the service, because an old version is better than an outage. No start
+ * happens during an installation.
  */
 import type { Fitness } from '@systole/cib';
 import {
@@ -14,7 +15,7 @@ import {
   topOf,
 } from '../observe/cluster-state.ts';
 import { isServing } from '../observe/hot-standby.ts';
-import { fitnessIn, keepersOf } from '../observe/versions.ts';
+import { fitnessIn, isInstallingOn, keepersOf } from '../observe/versions.ts';
 import type { Board } from './board.ts';
 import type { ScoreSheet } from './score-sheet.ts';
 
@@ -28,23 +29,22 @@ const isLastResort = (fitness: Fitness): boolean => fitness === 'overdue' || fit
 
 /** A copy that fails during an installation is not restarted until that has finished. */
 const staysOn = (instance: PrimitiveInstance, node: Node, fitness: Fitness): boolean =>
-  instance.activeNodes.includes(node) && !(instance.isFailed && fitness === 'updating');
+  instance.activeNodes.includes(node) &&
+  !(instance.isFailed && (fitness === 'updating' || isInstallingOn(node, topOf(instance, true))));
 
 /** @param usable The nodes that could run the instance if they had its versions. */
 function banningStarts(
+  service: Instance,
   scores: ScoreSheet,
   fitnessOn: (node: Node) => Fitness,
   usable: readonly Node[],
   isExempt: (node: Node) => boolean,
 ): ScoreSheet {
   const hasAlternative = usable.some((node) => !isLastResort(fitnessOn(node)));
+  const isOld = (node: Node): boolean => isLastResort(fitnessOn(node)) && !isInstallingOn(node, service);
   return scores.banning(
-    (node) => ({ type: 'status', reason: { type: isLastResort(fitnessOn(node)) ? 'oldVersion' : 'updatingVersion' } }),
-    (node) =>
-      node.isOnline &&
-      !isExempt(node) &&
-      !mayStart(fitnessOn(node)) &&
-      (hasAlternative || !isLastResort(fitnessOn(node))),
+    (node) => ({ type: 'status', reason: { type: isOld(node) ? 'oldVersion' : 'updatingVersion' } }),
+    (node) => node.isOnline && !isExempt(node) && !mayStart(fitnessOn(node)) && (hasAlternative || !isOld(node)),
   );
 }
 
@@ -64,7 +64,7 @@ export function withCurrentVersions(
     () => ({ type: 'status', reason: { type: 'deployingElsewhere' } }),
     (node) => keepers.length > 0 && !keepers.includes(node) && !stays(node),
   );
-  return banningStarts(kept, fitnessOn, usable, stays);
+  return banningStarts(topOf(instance, true), kept, fitnessOn, usable, stays);
 }
 
 /** For an instance of a clone. A running one stops if its update has failed, and a current one is serving. */
@@ -82,7 +82,7 @@ export function withCurrentInstances(
   const keepsRunning = (node: Node): boolean =>
     primitivesOf(clone).some((one) => staysOn(one, node, fitnessOn(node))) &&
     !(isReplaced && fitnessOn(node) === 'failed');
-  return banningStarts(scoresOf(instance), fitnessOn, usable, keepsRunning);
+  return banningStarts(clone, scoresOf(instance), fitnessOn, usable, keepsRunning);
 }
 
 /** The serving instances that should not have the address, because one of `alternatives` is current. */

@@ -69,14 +69,22 @@ function joined(ready: readonly Work[], intents: ReadonlyMap<string, string | un
   return [...ready.filter((one) => !commands.includes(one)), ...groups];
 }
 
+/** A node that is a last resort would otherwise start the service with half of a version. */
+function withInstallation(reports: VersionReports, work: Work | undefined): VersionReports {
+  const isLastResort = Object.values(reports).some(({ state }) => state === 'overdue' || state === 'failed');
+  if (work === undefined || !changesMachine(work.action) || !isLastResort) return reports;
+  const report = reports[work.kind];
+  return report === undefined ? reports : { ...reports, [work.kind]: { ...report, isInstalling: true } };
+}
+
 /** By `SERVICE KIND`. */
 export type InstalledVersions = Readonly<Record<string, Installed>>;
 
 export class NodeKeeper {
   readonly #self: string;
   readonly #keepers = new Map<string, VersionKeeper>();
-  /** The services with an action in progress. */
-  readonly #busy = new Set<string>();
+  /** The action in progress, by service. */
+  readonly #busy = new Map<string, Work>();
   readonly #drift = new Map<string, { readonly version: string; readonly drift: Drift }>();
 
   constructor(self: string, installed: InstalledVersions) {
@@ -122,37 +130,37 @@ export class NodeKeeper {
         ...this.#keeper({ service, kind }).decide(demandOf({ service, kind })),
       })),
     }));
-    const reports = decisions.map(({ service, kinds }): readonly [string, VersionReports] => [
-      service,
-      Object.fromEntries(
-        kinds.flatMap(({ kind, report }) =>
-          report ? [[kind, this.#withDrift({ service, kind }, report, demandOf)]] : [],
-        ),
-      ),
-    ]);
-    const update = factUpdate(cib, this.#self, statedFor(nodeFacts.versions, reports));
     // Until the node has joined, the CIB does not show what it is running.
     const hasJoined = cib.status.nodes.some(({ id, name = id, join }) => name === this.#self && join === 'member');
     const ready = decisions.flatMap(({ service, kinds }): Work | readonly Work[] => {
       const { kind, action } = kinds.find((one) => one.action !== undefined) ?? {};
-      const isAnnounced = update?.values[nodeFacts.versions.name + service] === undefined;
-      return kind && action && hasJoined && isAnnounced && !this.#busy.has(service) ? { service, kind, action } : [];
+      return kind && action && hasJoined && !this.#busy.has(service) ? { service, kind, action } : [];
     });
     const intents = new Map(
       decisions.map(({ service, kinds }) => [service, kinds.find(({ kind }) => kind === 'release')?.intent]),
     );
+    const due = joined(ready, intents);
+    const current = new Map([...this.#busy, ...due.flatMap(withPartners).map((one) => [one.service, one] as const)]);
+    const reports = decisions.map(({ service, kinds }): readonly [string, VersionReports] => {
+      const own = kinds.flatMap(({ kind, report }) =>
+        report ? [[kind, this.#withDrift({ service, kind }, report, demandOf)] as const] : [],
+      );
+      return [service, withInstallation(Object.fromEntries(own), current.get(service))];
+    });
+    const update = factUpdate(cib, this.#self, statedFor(nodeFacts.versions, reports));
+    const isAnnounced = ({ service }: Work): boolean => update?.values[nodeFacts.versions.name + service] === undefined;
     const passed = ({ version }: VersionAction): readonly string[] =>
       reports.flatMap(([service, { release }]) => {
         const hasPassed = release?.version === version && release.state === 'ready';
         return hasPassed && demandOf({ service, kind: 'release' }).instance.isServing() ? service : [];
       });
-    const work = joined(ready, intents).map((one): Work => ({
+    const work = due.filter((one) => withPartners(one).every(isAnnounced)).map((one): Work => ({
       ...one,
       ...(this.#isRedundant(one) && { isRedundant: true }),
       ...(one.action.type === 'test' && { passed: passed(one.action) }),
     }));
     for (const one of work.flatMap(withPartners)) {
-      this.#busy.add(one.service);
+      this.#busy.set(one.service, one);
       this.#keeper(one).begin(one.action, demandOf(one));
     }
     const isSettled = update === undefined && decisions.every(({ kinds }) => kinds.every((one) => one.isSettled));

@@ -87,7 +87,7 @@ export interface ActionResult {
 }
 
 export const keeperTiming = {
-  /** How long a start waits for a node's update, before it may use the version that the node has. */
+  /** How long a start waits for a node's update, before it may use a node with an old version. */
   startWaitMs: 60_000,
   /** How long an update waits for the clients to move to another node. */
   reliefMs: 30_000,

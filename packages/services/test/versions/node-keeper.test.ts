@@ -6,6 +6,7 @@ import { expect, test } from 'vitest';
 import { cluster, fence, present } from '../../../status/test/resilience-support.ts';
 import { adoptionsDue } from '../../src/keeper/adoption.ts';
 import { type InstalledVersions, NodeKeeper, type Work } from '../../src/keeper/node-keeper.ts';
+import { keeperTiming } from '../../src/keeper/version-keeper.ts';
 import { nodesOf } from '../../src/steps/copies.ts';
 
 const version = 'aaaaaaaaaaaa';
@@ -53,6 +54,30 @@ test('the test of a service names those of its release that have passed on the s
     withQuorum({ ...cluster(statements('')), configuration }, true),
   );
   expect(all.filter(({ action }) => action.type === 'test')).toMatchObject([{ service: 'worker', passed: ['web'] }]);
+});
+
+test('a last resort announces each attempt of an installation before it begins, and for as long as it lasts', () => {
+  const keeper = new NodeKeeper('n1', {});
+  let cib = withQuorum(cluster([fence, `primitive web systemd:web meta systole-release=${version}`]), true);
+  let report: VersionReport | undefined;
+  const decide = (now: number): Work => {
+    const { update, work } = keeper.decide({ cib, present, now });
+    if (update === undefined) return work[0] as Work;
+    expect(work).toEqual([]);
+    cib = withAttributeUpdate(cib, update);
+    report = nodeFacts.versions.schema.decode(update.values[`${nodeFacts.versions.name}web`] ?? '')?.release;
+    return decide(now);
+  };
+  keeper.finish(decide(0), {}, { cib, present, now: 0 });
+  const installation = decide(0);
+  const now = keeperTiming.startWaitMs;
+  decide(now);
+  expect(report).toMatchObject({ state: 'overdue', isInstalling: true });
+  keeper.finish(installation, { problem: 'no space' }, { cib, present, now });
+  decide(now);
+  expect([report?.state, report?.isInstalling]).toEqual(['failed', undefined]);
+  expect(decide(now + keeperTiming.retryMinMs).action.type).toBe('install');
+  expect(report).toMatchObject({ state: 'failed', isInstalling: true });
 });
 
 const wiki = `primitive wiki systemd:wiki meta systole-files=/etc/wiki systole-files-version=${version}`;
