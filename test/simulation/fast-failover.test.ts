@@ -98,6 +98,24 @@ test.for<readonly [string, ClusterSettings]>([
   expect(after(settings, powerCut(2))(30_000)).not.toMatch(/wiki-server: started →/);
 });
 
+test.for([
+  [1, 2],
+  [1, 3],
+  [2, 3],
+])('a broken path between the active n%i and n%i does not interrupt the service', ([active = 0, other = 0]) => {
+  // After its reboot, n1 is the standby, and has the last rank in the membership.
+  const earlier: Fault | undefined = active === 1 ? undefined : { kind: 'power', node: 1, forMs: 1000 };
+  const cut: Fault = { kind: 'cut', from: [active], to: [other], forMs: 14_000 };
+  const plan = { ...planOf(trio, cut), faultsMs: 75_000 };
+  const entries = [...(earlier ? [{ at: faultAt, fault: earlier }] : []), { at: 60_000, fault: cut }];
+  const { violation, transcript } = run({ ...plan, entries }, shipped);
+  expect(violation).toBeUndefined();
+  expect(transcript.lines(0, 60_000).findLast((line) => line.includes('wiki-server: starting'))).toContain(
+    `n${active} `,
+  );
+  expect(transcript.lines(60_000, 75_000).join('\n')).not.toMatch(/wiki-server: started →/);
+});
+
 test('in two-node mode, there is no lease', () => {
   const pair = {
     ...fastFailoverSettings(2),

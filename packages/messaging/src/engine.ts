@@ -273,6 +273,9 @@ class MessagingEngine implements Engine {
       case 'resources':
         this.#context.hasResources = input.present;
         return;
+      case 'preferred':
+        this.#context.preferred = input.nodes;
+        return;
       case 'caughtUp':
         return this.#quorum.caughtUp();
       case 'remembers':

@@ -25,9 +25,10 @@ const inputs = fc.record({
   self: fc.nat({ max: nodes - 1 }),
   present: fc.nat({ max: 2 ** nodes - 1 }),
   quorate: fc.boolean(),
+  preferred: fc.nat({ max: 2 ** nodes - 1 }),
 });
 
-const complete = (partial: { graph: number[]; self: number; present: number; quorate: boolean }): TargetInput => ({
+const complete = (partial: Omit<TargetInput, 'neighbour' | 'votes' | 'enough'>): TargetInput => ({
   ...partial,
   present: partial.present | (1 << partial.self),
   neighbour: () => undefined,
@@ -35,13 +36,14 @@ const complete = (partial: { graph: number[]; self: number; present: number; quo
   enough: (mask) => 2 * bitCount(mask) > nodes,
 });
 
-test('the target is the best clique containing this node: by retained members or quorum, then size, then lowest ids', async () => {
+test('the target is the best clique containing this node: by retained members or quorum, then size, preferred nodes and lowest ids', async () => {
   await fc.assert(
     fc.property(inputs, (partial) => {
       const input = complete(partial);
       const score = (mask: number): number[] => [
         input.quorate ? bitCount(mask & input.present) : input.enough(mask) ? 1 : 0,
         bitCount(mask),
+        bitCount(mask & input.preferred),
         ...Array.from({ length: nodes }, (_, node) => ((mask & (1 << node)) === 0 ? 0 : 1)),
       ];
       let best = 1 << input.self;

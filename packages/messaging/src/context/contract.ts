@@ -163,6 +163,8 @@ export type EngineInput =
   | { readonly type: 'caughtUp' }
   /** Whether the cluster configuration has resources. A restored cluster without any does not replace the old one. */
   | { readonly type: 'resources'; readonly present: boolean }
+  /** The nodes whose exclusion would kill a service. They stay if a broken path leaves a choice. */
+  | { readonly type: 'preferred'; readonly nodes: readonly NodeId[] }
   /** The operator readmits a flap-damped node immediately, or lets another machine take over its name. */
   | { readonly type: 'readmit'; readonly node: NodeId }
   /** A lost node is in its fencing grace period: flap damping must not keep it out until it is fenced. */

@@ -51,6 +51,8 @@ export class EngineContext extends StepContext<EngineEffect> {
   generation: Generation;
   /** Whether the cluster configuration has resources, as last reported by the application. */
   hasResources = false;
+  /** See the input `preferred`. */
+  preferred: readonly NodeId[] = [];
   /** A later generation has replaced this cluster. This node stays alone and without quorum until it restarts. */
   isSuperseded = false;
 

@@ -92,6 +92,7 @@ export class Evaluation {
       graph: this.#graph(),
       present,
       quorate: active && this.#quorum.isViewQuorate,
+      preferred: this.#maskOf(this.#context.preferred),
       neighbour: (index) => this.#neighbour(this.#context.nodes[index] as NodeId),
       votes: (mask) =>
         this.#nodesOf(mask).reduce((sum, node) => sum + this.#context.policy.votes(node, this.#quorum.memory), 0),
@@ -257,6 +258,9 @@ export class Evaluation {
       if (observer === undefined || echo === undefined || echo.incarnation !== member.incarnation) return false;
       return echo.silenceMs + (this.#context.now - observer.heartbeatAt) <= recent;
     });
+    // Each end of a broken path proposes a view without the other one, so the preferred node must be first.
+    const { preferred, self } = this.#context;
+    if (heardRecently && preferred.includes(node) && !preferred.includes(self)) return 2 * timing.partialMs;
     return heardRecently ? timing.partialMs : 0;
   }
 

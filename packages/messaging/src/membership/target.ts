@@ -27,6 +27,8 @@ export interface TargetInput {
   readonly present: number;
   /** Whether our view is active and quorate. If so, retaining its members has the highest priority. */
   readonly quorate: boolean;
+  /** Mask of the nodes that win a tie. */
+  readonly preferred: number;
   /** Returns a node's self-reported state. Called only for nodes outside our view. */
   readonly neighbour: (node: number) => Neighbour | undefined;
   readonly votes: (mask: number) => number;
@@ -54,6 +56,8 @@ function isBetter(input: TargetInput, a: number, b: number): boolean {
   if (votesA !== votesB) return votesA > votesB;
   const [sizeA, sizeB] = [bitCount(a), bitCount(b)];
   if (sizeA !== sizeB) return sizeA > sizeB;
+  const [preferredA, preferredB] = [bitCount(a & input.preferred), bitCount(b & input.preferred)];
+  if (preferredA !== preferredB) return preferredA > preferredB;
   return (a & (1 << lowest(a ^ b))) !== 0;
 }
 

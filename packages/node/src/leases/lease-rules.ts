@@ -1,6 +1,6 @@
 /** Decides which leases this node holds, and in which order it guards and publishes them. */
 import { type Cib, fastFailoversOf, formatLeases, isServiceManaged, type Lease, soleCopyOf } from '@systole/cib';
-import { isInMaintenance } from '@systole/crm';
+import { isInMaintenance, leasesOf } from '@systole/crm';
 import { deviceWaitMs } from '@systole/messaging';
 import { CLAIM_WAIT_MS } from '@systole/quorum';
 import type { AgentCommand } from '@systole/ra';
@@ -49,6 +49,12 @@ export function wantedGuards({ cib, self, isLastVote, isSupported, device, killC
 export const mustKeep = ({ guards }: GuardLeases, { hasQuorum, killCommandOf }: LeaseFacts): boolean =>
   !hasQuorum &&
   (guards.length === 0 || guards.some(({ targets }) => targets.some((id) => killCommandOf(id) !== undefined)));
+
+/** The members that have published a lease. */
+export const leaseHolders = ({ configuration, status }: Cib): readonly string[] =>
+  (fastFailoversOf(configuration).length === 0 ? [] : status.nodes)
+    .filter((state) => state.inCluster === 'true' && leasesOf(state).length > 0)
+    .map(({ id, name = id }) => name);
 
 export interface LeaseState {
   readonly wanted: string;

@@ -5,6 +5,7 @@
 import { type Cib, mayLeaveServices } from '@systole/cib';
 import { type Controller, type CrmEffect, nodesGoneDown, removedNodes } from '@systole/crm';
 import { type Epoch, nodeIdOf, unreachable } from '@systole/kernel';
+import { leaseHolders } from '../leases/lease-rules.ts';
 import type { FencerRouter } from './fencer-router.ts';
 import { sameGuards } from './fencer-settings.ts';
 import type { MessagingRouter } from './messaging-router.ts';
@@ -28,6 +29,7 @@ export class CrmRouter {
   readonly #context: NodeContext;
   #hasCaughtUp = false;
   #hasResources = false;
+  #leaseHolders = '';
   /** The ids of the removed nodes that may still run resources. The CIB is saved whenever they change. */
   #removedNodes = '';
 
@@ -132,6 +134,7 @@ export class CrmRouter {
     this.#context.emit({ type: 'cibChanged', cib: after, isConfiguration });
     this.#context.enqueue({ for: 'links', input: { type: 'lookAround' } });
     this.#context.enqueue({ for: 'locks' });
+    this.#reportLeases(after);
     for (const name of nodesGoneDown(before, after)) {
       this.#context.enqueue({ for: 'messaging', input: { type: 'nodeDown', node: nodeIdOf(name) } });
     }
@@ -153,6 +156,14 @@ export class CrmRouter {
     if (hasChanged && messaging.view !== undefined) messaging.updateFencer();
     settings.knowNodes(after);
     this.#reportResources();
+  }
+
+  /** A node that holds a lease kills its service when it is excluded. */
+  #reportLeases(cib: Cib): void {
+    const nodes = leaseHolders(cib).map((name) => nodeIdOf(name));
+    if (nodes.join() !== this.#leaseHolders)
+      this.#context.enqueue({ for: 'messaging', input: { type: 'preferred', nodes } });
+    this.#leaseHolders = nodes.join();
   }
 
   #reportResources(): void {
