@@ -4,6 +4,8 @@
 
 # Reading the pages of a swap file back can take a while.
 swapoff_timeout_s=30
+# How often a monitor repeats an attempt to disable one.
+swapoff_interval_ms=60000
 
 # unescape TEXT: prints a path from one of the kernel's tables, which write some characters in octal.
 unescape() {
@@ -32,6 +34,38 @@ disable_swap() {
 disable_swap_files() {
 	[ -e /proc/swaps ] || return 0
 	select_on_volume </proc/swaps | while read -r path _; do disable_swap "$(unescape "$path")"; done
+}
+
+# Sets `swap_file` to one that is active on the volume, and `swapped_kib` to its usage. Most nodes need no process for this.
+find_swap_file() {
+	swap_file=''
+	[ -e /proc/swaps ] || return
+	while read -r _ swap_type _; do [ "$swap_type" != file ] || swap_file=unknown; done </proc/swaps
+	[ -n "$swap_file" ] || return
+	note_mount_points
+	read -r swap_file _ _ swapped_kib _ <<-END
+		$(select_on_volume </proc/swaps | sort -n -k 4)
+	END
+	[ -n "$swap_file" ] && swap_file=$(unescape "$swap_file")
+}
+
+# Half of the available memory is left to the programs.
+fits_into_memory() {
+	[ $((2 * $1)) -le "$(awk '$1 == "MemAvailable:" { print $2 }' /proc/meminfo)" ]
+}
+
+# A demotion has no time to read a full swap file back, and would get the node fenced. The monitor disables it while it is nearly empty.
+report_swap_file() {
+	if ! is_alive "$runtime/swapoff.pid"; then
+		fits_into_memory "$swapped_kib" || refuse $OCF_DEGRADED_PROMOTED \
+			"the swap file $swap_file is on the volume, and too full to be disabled, so a move may get this node fenced; add swap space on another disk, and run swapoff" ||
+			return
+		if is_due swapoff $swapoff_interval_ms; then
+			warn "disabling the swap file $swap_file, which would keep the volume from moving; put swap space on another disk"
+			start_background "$runtime/swapoff.pid" /dev/null swapoff "$swap_file"
+		fi
+	fi
+	refuse $OCF_DEGRADED_PROMOTED "the swap file $swap_file is on the volume, and is being disabled; put swap space on another disk"
 }
 
 detach_loop_devices() {

@@ -92,6 +92,34 @@ test('a nearly full volume is degraded until it clearly has room again', () => {
   expect(node.setDisk('sdb', { usedInodesPercent: '95' }).run('monitor').reason).toContain('running out of inodes');
 });
 
+describe("a primary's monitor", () => {
+  function swapping(usedKib: number, directory?: string) {
+    const node = primary().write('proc/meminfo', 'MemTotal: 9000 kB\nMemAvailable: 4000 kB\n');
+    node.write('proc/swaps', `${directory ?? node.directory}/swap\\040file\tfile\t8188\t${usedKib}\t-2\n`);
+    const { code, reason, calls } = node.run('monitor');
+    return { node, code, reason, disabled: calls.filter((call) => call.includes('swapoff ')) };
+  }
+
+  test('disables a swap file on the volume before a demotion has to', () => {
+    const { node, code, reason, disabled } = swapping(2000);
+    expect([code, reason]).toEqual([degradedPromoted, expect.stringContaining('is being disabled')]);
+    expect(disabled.at(-1)).toContain(`swapoff ${node.directory}/swap file`);
+    expect(node.write('proc/swaps', '').run('monitor').code).toBe(promoted);
+  });
+
+  test('only reports one whose contents would exhaust the memory', () => {
+    expect(swapping(2001)).toMatchObject({
+      code: degradedPromoted,
+      reason: expect.stringContaining('too full') as string,
+      disabled: [],
+    });
+  });
+
+  test('leaves a swap file on another disk alone', () => {
+    expect(swapping(0, '/var')).toMatchObject({ code: promoted, disabled: [] });
+  });
+});
+
 describe('a demotion', () => {
   const signalsIn = (calls: readonly string[]): readonly string[] => calls.filter((call) => call.startsWith('kill '));
 
