@@ -223,6 +223,13 @@ describe('a disk that hangs', () => {
   }
 
   test('under the primary causes a failover', () => expect(failsOver(hang(1, 180_000))).toBe(true));
+  test('under the primary gets its node fenced without waiting for a stop', () => {
+    const text = runWith([hang(1, 180_000)])
+      .transcript.lines(30_000, 200_000)
+      .join('\n');
+    expect(text).toMatch(/fencing n1 \(reboot\): .*(?:monitor|check)/);
+    expect(text).not.toContain('stop begins');
+  });
   test('briefly causes none', () => expect(failsOver(hang(1, 50_000))).toBe(false));
   test('under both nodes causes none', () => expect(failsOver(hang(1, 130_000), hang(2, 120_000))).toBe(false));
 });

@@ -52,11 +52,13 @@ export function checkAfter(
   const monitors = run.operation === 'monitor' && run.intervalMs > 0 && run.expectedExitCode !== exitCode.notRunning;
   if (!waits && !monitors) return undefined;
   const isPromoted = run.operation === 'promote' || run.expectedExitCode === exitCode.promoted;
+  const [resource, type] = [run.meta[healthCheckMeta.backend], run.meta[healthCheckMeta.backendType]];
   return {
     target,
     timeoutMs: checkTimeoutMs(run),
     waits,
     isPromoted,
+    ...(resource !== undefined && type !== undefined && { previous: { resource, type } }),
     ...defined({ waitMs: checkDuration(run, 'waitMs') }),
   };
 }

@@ -16,6 +16,10 @@ export interface AgentCommand {
 /** The meta attribute of a probe that says why a stopped resource seems to be running: its `unit`, or its `check`. */
 export const strayMeta = 'probe:stray';
 
+/** While this file exists, the stop of a unit does not wait for processes that are idle. */
+export const hungFileOf = (resource: string, { agentState = '/run/resource-agents' }: AgentPlaces): string =>
+  `${agentState}/hung-${resource}`;
+
 const unitEnvironment = (
   { resource, timeoutMs, intervalMs, meta }: OperationContext,
   places: AgentPlaces,
@@ -23,7 +27,7 @@ const unitEnvironment = (
   ...baseEnvironment(places),
   SYSTOLE_TIMEOUT_MS: String(timeoutMs),
   SYSTOLE_INTERVAL_MS: String(intervalMs),
-  SYSTOLE_HUNG_FILE: `${places.agentState ?? '/run/resource-agents'}/hung-${resource}`,
+  SYSTOLE_HUNG_FILE: hungFileOf(resource, places),
   ...defined({
     SYSTOLE_ON_FAIL: (meta['on_fail'] ?? meta['on-fail'])?.toLowerCase(),
     SYSTOLE_STRAY: meta[strayMeta],

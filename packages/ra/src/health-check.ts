@@ -1,5 +1,5 @@
 /** Builds the command that runs a resource's health check. The function is `agents/check/resource-check.ts`. */
-import { type AgentCommand, agentCommand, serviceEnvironment } from './command.ts';
+import { type AgentCommand, agentCommand, hungFileOf, serviceEnvironment } from './command.ts';
 import type { OperationContext } from './environment.ts';
 import { type AgentPlaces, driverPath, type LocatedAgent, unitName } from './places.ts';
 
@@ -15,6 +15,8 @@ export interface HealthCheck {
   /** Start a second attempt while the first is slow, so that a hang is confirmed within one timeout. */
   readonly confirmsHang?: boolean;
   readonly isPromoted: boolean;
+  /** The resource that starts before the checked one, if it is a systemd unit. */
+  readonly previous?: { readonly resource: string; readonly type: string };
   /** The mark of the processes that the agent has started (`StartProcess.mark`). */
   readonly mark?: number;
 }
@@ -27,7 +29,7 @@ export interface ServiceProcesses extends Pick<HealthCheck, 'mark'> {
 }
 
 /** What the checker reads from standard input. Arguments would be visible to all users, and to `pgrep -f`. */
-export interface HealthCheckJob extends HealthCheck, ServiceProcesses {
+export interface HealthCheckJob extends Omit<HealthCheck, 'previous'>, ServiceProcesses {
   /** What is left of the operation's timeout. */
   readonly remainingMs: number;
   /** The agent's monitor, which shows whether waiting is still worthwhile. */
@@ -36,6 +38,8 @@ export interface HealthCheckJob extends HealthCheck, ServiceProcesses {
   readonly restartQuery?: readonly string[];
   /** See `reloadMarkerOf`. */
   readonly reloadMarker?: string;
+  /** The unit that starts before the checked one, and the file that marks it as hung. */
+  readonly backend?: { readonly unit: string; readonly hungFile: string };
 }
 
 /** Until this file's modification time, the resource is being reloaded, and a failed check only makes it degraded. */
@@ -49,7 +53,7 @@ const containerListOf = (resource: string, { agentState = '/run/resource-agents'
 const monitorIntervalMs = 1000;
 
 export function healthCheckCommand(
-  check: HealthCheck,
+  { previous, ...check }: HealthCheck,
   context: OperationContext,
   located: LocatedAgent,
   places: AgentPlaces,
@@ -62,6 +66,7 @@ export function healthCheckCommand(
     ...check,
     ...(source !== undefined && 'unit' in source && { unit: source.unit }),
     ...(provider === 'systole' && type === 'compose' && { containerList: containerListOf(context.resource, places) }),
+    ...(previous && { backend: { unit: unitName(previous.type), hungFile: hungFileOf(previous.resource, places) } }),
     remainingMs: context.timeoutMs,
     monitor: argv,
     ...(located.kind === 'systemd' && { restartQuery: [located.path, 'restarting', unitName(type)] }),

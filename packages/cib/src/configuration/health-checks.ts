@@ -21,6 +21,9 @@ export const healthCheckMeta = {
   usualStartMs: 'health:usual-start',
   /** On a start: the wait for the check ends after this time, even if the operation's timeout is longer. */
   waitMs: 'health:wait',
+  /** On a monitor: the previous member of the group and its agent's type, if that is a systemd unit. */
+  backend: 'health:backend',
+  backendType: 'health:backend-type',
 } as const;
 
 /**

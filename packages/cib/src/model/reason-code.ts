@@ -15,6 +15,10 @@ export const reasonCodes = {
   checkFailed: 'check-failed',
   /** The same, because it got no answer in time. */
   checkTimedOut: 'check-timed-out',
+  /** The same, while the previous member of the group was not accepting its connections. */
+  backendHung: 'backend-hung',
+  /** The resource cannot be stopped, because its disk hangs, and another node can take over. */
+  diskHung: 'disk-hung',
   /** A command has put itself in the background. */
   daemonized: 'daemonized',
   /** The cluster has not tried to start the resource. */
@@ -26,7 +30,7 @@ export const reasonCodes = {
 export const reasonCodeOf = ({ other }: OperationRecord): string | undefined => other?.[reasonCodeName];
 
 export const isCheckTimeout = (code: string | undefined): boolean =>
-  code === reasonCodes.checkTimedOut || code === reasonCodes.notAnswering;
+  code === reasonCodes.checkTimedOut || code === reasonCodes.backendHung || code === reasonCodes.notAnswering;
 
 export const isCheckFailure = (code: string | undefined): boolean =>
   code === reasonCodes.checkFailed || code === reasonCodes.notReady || isCheckTimeout(code);

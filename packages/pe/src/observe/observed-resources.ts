@@ -31,6 +31,8 @@ export interface ObservedResource {
   readonly definition: PrimitiveDefinition;
   readonly clone: CloneDefinition | undefined;
   readonly isBundled: boolean;
+  /** The ID of the member that precedes it in its group. */
+  readonly previous?: string | undefined;
   readonly isRemoved: boolean;
   /** Filled in node by node. */
   readonly histories: History[];
@@ -77,10 +79,16 @@ export class ObservedResources {
     return this.#removed.get(history.id) ?? this.#addRemoved(history, namesake);
   }
 
-  #add(definition: Definition | undefined, clone: CloneDefinition | undefined, isBundled: boolean): void {
+  #add(
+    definition: Definition | undefined,
+    clone: CloneDefinition | undefined,
+    isBundled: boolean,
+    previous?: string,
+  ): void {
     if (definition === undefined) return;
     if (definition.kind === 'clone') return this.#add(definition.member, definition, isBundled);
-    if (definition.kind === 'group') return definition.members.forEach((member) => this.#add(member, clone, false));
+    if (definition.kind === 'group')
+      return definition.members.forEach((member, at, all) => this.#add(member, clone, false, all[at - 1]?.id));
     if (definition.kind === 'bundle') {
       const parts = definition.replicas.flatMap(({ ip, container, remote }) => [ip, container, remote]);
       return [...parts, definition.child].forEach((part) => this.#add(part, undefined, true));
@@ -89,7 +97,7 @@ export class ObservedResources {
       ? Array.from({ length: Math.max(1, clone.clone.max) }, (_, number) => `${definition.id}:${number}`)
       : [definition.id];
     for (const name of names)
-      this.#configured.set(name, { name, definition, clone, isBundled, isRemoved: false, histories: [] });
+      this.#configured.set(name, { name, definition, clone, isBundled, previous, isRemoved: false, histories: [] });
   }
 
   /** A node outlives the configuration of its connection for as long as it may be running something. */

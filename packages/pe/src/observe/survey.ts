@@ -2,7 +2,7 @@
  * Observes all histories, and draws the consequences for their nodes. Members come first, then remote nodes, then
  * guests, because each kind is reached through resources that run on the kinds before it.
  */
-import { isRemoteAgent } from '@systole/cib';
+import { isRemoteAgent, reasonCodeOf, reasonCodes, whyNotFenced } from '@systole/cib';
 import { executionStatus } from '@systole/kernel';
 import type { Cause } from './cause.ts';
 import { type Draft, type Failure, type History, isActiveRole, type Node, none } from './cluster-state.ts';
@@ -11,6 +11,7 @@ import { moreSevere } from './failure-policy.ts';
 import { observeHistory, unknown } from './history.ts';
 import { wasFenced } from './node-conditions.ts';
 import { inStatusOrder } from './nodes.ts';
+import { isPending } from './records.ts';
 import type { Observer } from './observer.ts';
 import type { ObservedResource } from './observed-resources.ts';
 
@@ -47,7 +48,7 @@ function surveyNode(observer: Observer, node: Draft<Node>): readonly Finding[] {
     findings.find(({ observation }) => observation.failure?.response === response)?.observation.failure;
   if (requiring('standby') !== undefined) node.isStandby = node.isStandbyByFailure = true;
 
-  const fault = requiring('fence')?.reason ?? link?.resetReason;
+  const fault = requiring('fence')?.reason ?? link?.resetReason ?? hungDisk(observer, node, findings);
   // Without fencing, all that can be done about a remote node is to reconnect it.
   const isTrusted =
     node.isOnline || node.isMaintenance || (node.kind === 'remote' && !observer.options.isFencingEnabled);
@@ -57,6 +58,22 @@ function surveyNode(observer: Observer, node: Draft<Node>): readonly Finding[] {
   else settleConnectedNode(observer, node, link, { fault, doubt, isCutOff: findings.some(wasNotDelivered) });
   node.isUnclean = node.uncleanReason !== undefined;
   return findings;
+}
+
+/**
+ * The programs on a hung disk cannot exit, so their stops would time out before the node is fenced. The ordinary recovery applies if
+ * fencing is not possible, or if the operator has taken control of something on the node.
+ */
+function hungDisk({ options, fencingFailures }: Observer, node: Node, findings: readonly Finding[]): Cause | undefined {
+  const hung = findings.find(
+    ({ observation: { failure } }) =>
+      failure?.response === 'restart' && failure.record && reasonCodeOf(failure.record) === reasonCodes.diskHung,
+  );
+  if (hung === undefined || !options.isFencingEnabled || !node.isFenceable || node.isMaintenance) return undefined;
+  const isAllowed =
+    findings.every(({ observed }) => observed.definition.settings.isManaged) &&
+    whyNotFenced(fencingFailures, hung.observed.name, node.name) === undefined;
+  return isAllowed ? hung.observation.failure?.reason : undefined;
 }
 
 const isManagedCopy = ({ observed, observation }: Finding): boolean =>
@@ -104,6 +121,23 @@ function isUnseen(
   return status?.inCluster === undefined;
 }
 
+/** A check that has found the previous member hung counts against that member until its next start. */
+function failHungBackend({ observedResources }: Observer, { node, observed, observation }: Finding): void {
+  const found = observation.failures.findLast(
+    ({ response, record }) => response === 'restart' && reasonCodeOf(record) === reasonCodes.backendHung,
+  );
+  const backend = found && observedResources.named(observed.previous);
+  if (found === undefined || backend === undefined || node.isUnclean || node.isMaintenance) return;
+  if (![observed, backend].every(({ definition }) => definition.settings.isManaged)) return;
+  backend.histories.forEach((history, index) => {
+    const { role, failure, current } = history.observation;
+    const isSameRun = current[0] !== undefined && !isPending(current[0]) && current[0].callId < found.record.callId;
+    if (history.node !== node || !isActiveRole(role) || failure !== undefined || !isSameRun) return;
+    const implied: Failure = { response: 'restart', record: undefined, reason: found.reason };
+    backend.histories[index] = { ...history, observation: { ...history.observation, failure: implied } };
+  });
+}
+
 /** Marks the copies of a resource as failed because of something that depends on it. */
 function fail(observed: ObservedResource | undefined, cause: Pick<Failure, 'reason' | 'isHealthy'>): void {
   observed?.histories.forEach((history, index) => {
@@ -126,7 +160,7 @@ function observeNode(observer: Observer, node: Node, link: Link | undefined): re
     observedResources.named(node.name)?.histories.some(({ observation }) => isActiveRole(observation.role)) === true;
   const counts = node.isOnline || options.isFencingEnabled || hasConnection || (isGuest && link?.state === 'detached');
   const hasLostResources = isGuest && (link?.state === 'broken' || link?.state === 'down');
-  const findings: Finding[] = [];
+  const [findings, withFailures]: [Finding[], Finding[]] = [[], []];
   for (const source of node.status?.history ?? none) {
     if ((!counts || source.operations.length === 0) && source.shutdownLock === undefined) continue;
     if (isRemoteAgent(source.agent) && (options.connections.size === 0 || nodeByName.get(source.id)?.whyUnsupported))
@@ -142,6 +176,8 @@ function observeNode(observer: Observer, node: Node, link: Link | undefined): re
     }
     observed.histories.push({ node, source, observation });
     if (isActive || observation.failure !== undefined) findings.push({ node, source, observation, observed });
+    if (observation.failures.length > 0) withFailures.push({ node, source, observation, observed });
   }
+  for (const finding of withFailures) failHungBackend(observer, finding);
   return findings;
 }

@@ -17,7 +17,13 @@ import {
 import { containerHost } from '../configuration/bundles.ts';
 import { durationOf } from '../configuration/values.ts';
 import type { TransitionAction } from '../graph/transition.ts';
-import { cloneOf, type ClusterState, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
+import {
+  cloneOf,
+  type ClusterState,
+  type Node,
+  type PrimitiveInstance,
+  primitivesOf,
+} from '../observe/cluster-state.ts';
 import {
   findOperation,
   type OperationAttributes,
@@ -107,6 +113,7 @@ export function agentAction(
   const revision = intervalMs === 0 && name !== 'stop' ? currentRevision(cloneOf(instance)?.definition) : undefined;
   if (revision !== undefined) action.meta[standbyRevisionMeta] = formatStandbyRevision(revision);
   if (checked.has(name)) Object.assign(action.meta, instance.definition.healthCheck);
+  if (intervalMs > 0) Object.assign(action.meta, backendMeta(instance));
   if (mayStayUnhealthy(state, instance, node, name, attributes)) action.meta[healthCheckMeta.keepsRunning] = 'true';
   if (!isUnique || historyId !== id) action.instance = historyId === action.resource ? id : historyId;
   if (historyId !== id) action.instanceKey = id + suffix;
@@ -139,6 +146,16 @@ function mayStayUnhealthy(
   if (operation !== 'start') return operation === 'promote';
   const count = options.isStartFailureFatal ? INFINITY : (instance.failCounts.get(node) ?? 0) + 1;
   return count >= failuresMax(instance);
+}
+
+/** A web server's check also depends on the program before it, such as PHP-FPM. */
+function backendMeta(instance: PrimitiveInstance): Record<string, string> {
+  const { parent, definition } = instance;
+  if (definition.healthCheck === undefined || parent?.kind !== 'group' || cloneOf(instance)?.isUnique) return {};
+  const members = primitivesOf(parent);
+  const backend = members[members.indexOf(instance) - 1];
+  if (backend?.agent.class !== 'systemd') return {};
+  return { [healthCheckMeta.backend]: backend.configId, [healthCheckMeta.backendType]: backend.agent.type };
 }
 
 /** The operations that carry the resource's health check. */

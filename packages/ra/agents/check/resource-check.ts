@@ -14,6 +14,7 @@ import { bad, type CheckResult, good, timedOut } from '../../checks/result.ts';
 import { queryAgent } from './query-agent.ts';
 import { isAwaitingSecondCopy, observeWritePause } from './write-pause.ts';
 import { type ActivitySample, isWorking, sampleActivity } from './activity.ts';
+import { hasBacklog, listSockets } from './backlog.ts';
 
 /** The OCF exit codes of a running resource: plain or promoted, and their degraded forms. */
 const runningCodes: ReadonlySet<number> = new Set([0, 8, 190, 191]);
@@ -34,6 +35,8 @@ const ownTimeoutMinMs = 1000;
 const activityPeriodMs = 500;
 /** Recovery waits for this query, and systemd may not respond. */
 const restartQueryMaxMs = 2000;
+/** The same holds for the list of sockets. */
+const socketQueryMaxMs = 2000;
 /** Parsing costs a tenth of a check. A node has far fewer distinct checks than this, unless they keep changing. */
 const parsedMax = 1000;
 
@@ -111,9 +114,13 @@ class ResourceCheck {
   }
 
   /** Tells the driver of a systemd unit whether the service is hung, so that a stop need not wait for it. */
-  #markHung(isHung: boolean): void {
+  #markHung(isHung: boolean, isBackendHung = false): void {
     this.#call.signal.throwIfAborted();
-    const path = this.#call.environment['SYSTOLE_HUNG_FILE'];
+    this.#mark(this.#call.environment['SYSTOLE_HUNG_FILE'], isHung);
+    this.#mark(this.#job.backend?.hungFile, isHung && isBackendHung);
+  }
+
+  #mark(path: string | undefined, isHung: boolean): void {
     if (path === undefined || !(isHung || existsSync(path))) return;
     try {
       if (!isHung) return rmSync(path, { force: true });
@@ -197,6 +204,17 @@ class ResourceCheck {
     return isWorking(before, await sampleActivity(this.#job));
   }
 
+  /** Undefined unless requests are waiting for the backend, in which case a restart of the checked program alone would not help. */
+  async #awaitedBackend(): Promise<'busy' | 'hung' | undefined> {
+    const { backend } = this.#job;
+    if (backend === undefined) return undefined;
+    const before = await sampleActivity(backend);
+    const { stdout } = await this.#call.run(listSockets, { timeoutMs: Math.min(socketQueryMaxMs, this.#leftMs()) });
+    if (!hasBacklog(stdout, (pid) => before.processes.has(pid))) return undefined;
+    await this.#sleep(Math.min(activityPeriodMs, this.#leftMs()));
+    return isWorking(before, await sampleActivity(backend)) ? 'busy' : 'hung';
+  }
+
   /** The second attempt ends with the first, so confirming a hang takes no extra time. Either one may pass the check. */
   async #checkOnce(): Promise<AgentAnswer> {
     const timeoutMs = this.#attemptMs();
@@ -224,9 +242,14 @@ class ResourceCheck {
       return degraded('a strict volume is waiting for its second copy');
     const mayRepeat = isUnanswered && this.#elapsedMs() < writePauseMaxMs && this.#leftMs() > pauseMaxMs;
     if (mayRepeat && (await (isTimeout ? wasWritePaused : this.#observeWritePause()))) return await this.#checkOnce();
-    const isBusy = isUnanswered && (await this.#isServiceWorking(isTimeout ? activity : undefined));
-    this.#markHung(this.#job.confirmsHang === true && isTimeout && !isBusy);
-    const coded = isTimeout ? `${reason} [code=check-timed-out]` : reason;
+    const isWorkingItself = isUnanswered && (await this.#isServiceWorking(isTimeout ? activity : undefined));
+    const backend = isUnanswered ? await this.#awaitedBackend() : undefined;
+    const isBusy = isWorkingItself || backend === 'busy';
+    this.#markHung(this.#job.confirmsHang === true && isTimeout && !isBusy, backend === 'hung');
+    const coded =
+      backend === 'hung'
+        ? `${this.#job.backend?.unit} is not accepting its connections: ${reason} [code=backend-hung]`
+        : `${reason}${isTimeout ? ' [code=check-timed-out]' : ''}`;
     if (isBusy) return { code: checkExitCode.busy, reason: coded };
     if (await this.#isRestarting()) return { code: checkExitCode.restarting, reason: coded };
     return { code: confirms ? checkExitCode.confirmed : checkExitCode.failed, reason: coded };

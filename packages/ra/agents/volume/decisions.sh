@@ -116,7 +116,6 @@ has_current_data() {
 
 may_be_primary() {
 	! has_only_stale_peer || return 1
-	! must_abandon_disk || return 1
 	[ "$role" = Primary ] || may_write || return 1
 	# A primary whose disk has failed continues on the peer's disk, until the peer may take over.
 	if [ "$role $holder" = 'Primary self' ] && peer_is_current; then return 0; fi

@@ -61,7 +61,7 @@ has_reported_stall() {
 report_stall() {
 	if must_abandon_disk; then
 		: >"$runtime/abandoned"
-		refuse $OCF_FAILED_PROMOTED "$backing has not responded for $((stalled_ms / 1000)) s, and the copy on $peer is in sync"
+		refuse $OCF_FAILED_PROMOTED "$backing has not responded for $((stalled_ms / 1000)) s, and the copy on $peer is in sync [code=disk-hung]"
 	else
 		refuse $OCF_DEGRADED_PROMOTED "$backing does not respond; see: journalctl -k"
 	fi

@@ -20,11 +20,12 @@ function stalled(): Machine {
 const answered = (node: Machine): Machine =>
   node.set({ cluster: { peerStall: node.attribute(attribute)?.replace('stalled', 'responding') ?? '' } });
 
-test('is reported, and after a minute the primary fails, gives up its score, and does not wait for the unmount', () => {
+test('is reported, and after a minute the primary fails, keeps its score, and does not wait for the unmount', () => {
   const node = answered(stalled());
   expect([node.replicationCodes, node.score]).toEqual([['disk-hung'], '100']);
   expect(monitorAfter(node, 5, 39, 1)).toEqual([degraded, degraded, failed]);
-  expect(node.score).toBe('-INFINITY');
+  expect(node.score).toBe('100');
+  expect(node.run('monitor').reason).toMatch(/has not responded for 60 s.*\[code=disk-hung\]$/u);
   const { code, calls } = node.run('stop');
   expect([code, calls.filter((call) => call.startsWith('umount'))]).toEqual([1, []]);
 });

@@ -123,6 +123,12 @@ export class VolumeAgent {
     return disk === 'UpToDate' || peerDisk === 'UpToDate' ? exitCode.promoted : exitCode.failedPromoted;
   }
 
+  /** What an operation with this exit code prints. */
+  reasonFor(code: number): string {
+    const isHung = code === exitCode.failedPromoted && this.#isAbandoned;
+    return isHung ? 'ocf-exit-reason:the disk does not respond [code=disk-hung]' : '';
+  }
+
   *promote(leaseExpiredOn: readonly string[]): Procedure<boolean> {
     const { drbd, rules, sleep } = this.#parts;
     if (this.#device?.role === 'Primary') return true;

@@ -96,8 +96,7 @@ export class VolumeRules {
 
   mayBePrimary(facts: VolumeFacts): boolean {
     const { role, holder, isReplaced } = facts;
-    if (hasOnlyStalePeer(facts) || this.mustAbandonDisk(facts) || (role !== 'Primary' && !this.mayWrite(facts)))
-      return false;
+    if (hasOnlyStalePeer(facts) || (role !== 'Primary' && !this.mayWrite(facts))) return false;
     if (role === 'Primary' && holder === 'self' && isPeerCurrent(facts)) return true;
     return !(isReplaced && holder === 'none' && isPeerCurrent(facts)) && this.hasCurrentData(facts);
   }

@@ -220,7 +220,7 @@ export class Volumes {
     return {
       ignoresTerm: false,
       interrupt: () => void steps.return(exitCode.generic),
-      run: ({ isOver, exit }) => runOn(machine, steps, isOver, (code) => exit(code, '', '')),
+      run: ({ isOver, exit }) => runOn(machine, steps, isOver, (code) => exit(code, '', agent.reasonFor(code))),
     };
   }
 
