@@ -49,6 +49,14 @@ export interface ConfigurationRow {
   readonly origin?: Origin;
   /** The run of a procedure that the change was a step of. */
   readonly procedure?: ProcedureRun;
+  /** Present if that procedure has added a service, and disabled its units. */
+  readonly disabled?: DisabledUnits;
+}
+
+export interface DisabledUnits {
+  readonly service: string;
+  /** With the nodes on which each was enabled. */
+  readonly units: readonly { readonly unit: string; readonly nodes: readonly string[] }[];
 }
 
 /** The periods in which a node was not a member of the cluster. */

@@ -3,7 +3,7 @@
  * configurations.
  */
 import { existsSync } from 'node:fs';
-import type { UndoRequest } from '@systole/api';
+import type { ConfigurationRow, UndoRequest } from '@systole/api';
 import {
   type Configuration,
   diff,
@@ -33,6 +33,7 @@ import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { commit, plan } from '../../shell/change.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
+import { enableUnitsAgain } from './enable-units.ts';
 
 export async function configurations(context: Context): Promise<void> {
   const { configurations: rows } = await context.client.listConfigurations();
@@ -81,7 +82,12 @@ export async function compare(context: Context, args: readonly string[]): Promis
  * An old configuration may violate a rule that was introduced later. `--force` restores it with the relaxed checks of
  * an import.
  */
-async function goBack(context: Context, request: UndoRequest, expected: Configuration): Promise<string> {
+async function goBack(
+  context: Context,
+  request: UndoRequest,
+  expected: Configuration,
+  rows: readonly ConfigurationRow[],
+): Promise<string> {
   const command = `${request.isUndo === true ? 'undo to' : 'history restore'} ${request.epoch}`;
   const before = await context.client.cib();
   const planned = await plan(context, command, before, { ...before, configuration: expected });
@@ -91,6 +97,8 @@ async function goBack(context: Context, request: UndoRequest, expected: Configur
     stops: 'accept',
   });
   printWarnings(context, answer.warnings);
+  const reverted = rows.filter(({ version }) => version.epoch > request.epoch);
+  await enableUnitsAgain(context, reverted, before, expected);
   await waitIfAsked(context, undefined, planned);
   return answer.text;
 }
@@ -106,7 +114,7 @@ export async function restore(context: Context, args: readonly string[]): Promis
   const { configuration, kept } = protectedRestore(live.configuration, earlier, epoch);
   if (kept.length > 0) context.remark(keptText(kept, `configuration ${epoch}`));
   for (const warning of keptVersions(live.configuration, earlier)) context.remark(`warning: ${warning}`);
-  const text = await goBack(context, { epoch }, rolledBack(live.configuration, configuration, origins));
+  const text = await goBack(context, { epoch }, rolledBack(live.configuration, configuration, origins), rows);
   context.answer({ version: text, restored: epoch }, `restored configuration ${epoch} as version ${text}`);
 }
 
@@ -124,7 +132,10 @@ export async function revert(context: Context, args: readonly string[]): Promise
   for (const one of epochsToRevert(span)) known.set(one, (await client.getConfiguration({ epoch: one })).configuration);
   const configuration = withoutCommand(live.configuration, span, (one) => known.get(one) as Configuration);
   const done = await commit(context, `history revert ${epoch}`, live, { ...live, configuration });
-  if (done !== undefined) context.answer({ version: done.version, reverted: epoch }, `reverted: ${span.command}`);
+  if (done === undefined) return;
+  const reverted = rows.filter(({ version }) => version.epoch > span.before && version.epoch <= span.after);
+  await enableUnitsAgain(context, reverted, live, configuration);
+  context.answer({ version: done.version, reverted: epoch }, `reverted: ${span.command}`);
 }
 
 const restoreAdvice = 'find the version with systole history configurations, and use systole history restore';
@@ -161,7 +172,7 @@ export async function undo(context: Context): Promise<void> {
       );
     const what = `${command ?? 'a change'} (${formatTime(row.at * 1000)}, ${row.user})`;
     if (context.terminal.isInteractive && !(await context.confirm(`Undo ${what}?`))) return;
-    const text = await goBack(context, { epoch: epochBefore, isUndo: true }, configuration);
+    const text = await goBack(context, { epoch: epochBefore, isUndo: true }, configuration, rows);
     return context.answer({ version: text, undone: row }, `undone: ${what}`);
   }
   if (ineffective !== undefined) throw nothingToUndo(ineffective, `to revert an earlier one, ${restoreAdvice}`);

@@ -14,12 +14,13 @@ import {
 import { keptVersions } from '@systole/diagnostics/history/kept-versions';
 import { hasSameStatements, withoutCommand } from '@systole/diagnostics/history/revert';
 import { commandSpan } from '@systole/diagnostics/history/undo-candidates';
-import { fail, ok, type Result, SystoleError } from '@systole/kernel';
+import { defined, fail, ok, type Result, SystoleError } from '@systole/kernel';
 import { rolledBack } from '@systole/language/draft/agent-state';
 import { withDataRecords } from '@systole/language/draft/data-records';
 import { protectedRestore } from '@systole/language/draft/restored';
 import { LanguageProblem } from '@systole/language/text/problem';
 import { isDriven } from '@systole/procedures/driven-record';
+import { disabledBy } from '@systole/services/definition/disabled-units';
 import type { Backend } from './backend.ts';
 import type { CallerAccess } from './caller-access.ts';
 
@@ -107,7 +108,8 @@ function rowOf({ inverse, ...record }: ConfigurationRecord): ConfigurationRow {
   const row = record.command === undefined ? record : { ...record, command: maskCommandLine(record.command) };
   const procedure = editedProcedure(inverse);
   if (procedure === undefined) return row;
-  return { ...row, procedure: { runId: procedure.runId, command: maskCommandLine(procedure.command) } };
+  const run = { runId: procedure.runId, command: maskCommandLine(procedure.command) };
+  return { ...row, procedure: run, ...defined({ disabled: disabledBy(procedure) }) };
 }
 
 function editedProcedure({ edits }: Change): Procedure | undefined {
