@@ -56,7 +56,7 @@ const upgradePackage = (name: string, unit: string): string => `rm -f /usr/sbin/
 /** The guide's backup, and its restore on a standby. */
 async function restoreRedis(cluster: SystemdCluster): Promise<void> {
   const { shared } = cluster.machines;
-  await cluster.onAll('echo REDISCLI_AUTH=secret >/etc/redis-backup.env');
+  await cluster.onAll('echo REDISCLI_AUTH=secret >/etc/redis-backup.env; chmod 600 /etc/redis-backup.env');
   await cluster.sh(
     'n2',
     `systole service add redis-backup --schedule 03:00 --with redis --no-data --env-file /etc/redis-backup.env \\

@@ -1,4 +1,5 @@
 /** Scheduled jobs on machines with systemd: a stack with a dump of its database, a power cut during a run, and existing units. */
+import type { StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
 import { SystemdCluster } from '../lab/systemd-cluster.ts';
 import { buildDebianPackage } from '../support/build.ts';
@@ -41,7 +42,7 @@ cd /etc/systemd/system
 for name in report tidy; do
   printf '%s\n' [Service] Type=oneshot "ExecStart=/bin/sh -c 'echo checking $name; test -e /srv/works'" >$name.service
 done
-printf '%s\n' [Timer] 'OnCalendar=*:*:0/10' AccuracySec=1s >report.timer
+printf '%s\n' [Timer] OnActiveSec=1 OnUnitActiveSec=10 AccuracySec=1s >report.timer
 printf '%s\n' '#!/bin/sh' 'echo "$CRM_alert_desc $CRM_alert_attribute_value" >>/tmp/alerts' >/usr/local/bin/notify
 chmod +x /usr/local/bin/notify; touch /srv/works
 systemctl daemon-reload`;
@@ -52,8 +53,8 @@ cd /etc/systemd/system
 for name in pay old holiday; do
   printf '%s\n' [Unit] 'ConditionPathExists=!/srv/holiday' [Service] "ExecStart=/bin/sh -c 'until test -e /srv/paid; do sleep 1; done'" >$name.service
 done
-printf '%s\n' [Timer] OnCalendar=daily Persistent=true >old.timer
-printf '%s\n' [Timer] 'OnCalendar=*:*:0/10' AccuracySec=1s >holiday.timer
+printf '%s\n' [Timer] OnCalendar=daily OnBootSec=1h Persistent=true >old.timer
+printf '%s\n' [Timer] OnActiveSec=1 OnUnitActiveSec=10 AccuracySec=1s >holiday.timer
 echo made-up-login >/srv/login
 mkdir /srv/share /srv/saved; mount -t tmpfs share /srv/share
 echo 'saved /srv/saved tmpfs defaults 0 0' >>/etc/fstab
@@ -199,5 +200,45 @@ describe('jobs', { ...skipIf(notHere, unmet), timeout: 900_000 }, () => {
     await cluster.onAll('umount /srv/share');
     expect(await output('systole service run copy')).toContain('/srv/share is not mounted');
     expect(await output('systole service run save')).toContain('/srv/saved is not mounted');
+  });
+
+  test('a calendar timer runs once for each due time, and an undo enables it on one node', async () => {
+    await using cluster = await SystemdCluster.open(await buildDebianPackage(), ['n1', 'n2']);
+    const must = (script: string): Promise<string> => cluster.sh('n1', script);
+    const each = (script: string): Promise<string[]> =>
+      Promise.all(cluster.nodes.map(async (node) => (await cluster.trySh(node, script)).stdout.trim()));
+    const runs = async (): Promise<string> => (await each('cat /srv/runs 2>/dev/null')).join('');
+    const install = (schedule: string): Promise<unknown> =>
+      cluster.onAll(String.raw`
+        cd /etc/systemd/system
+        printf '%s\n' [Service] Type=oneshot "ExecStart=/bin/sh -c 'printf x >>/srv/runs'" >bill.service
+        printf '%s\n' [Timer] 'OnCalendar=${schedule}' OnCalendar=2099-01-01 Persistent=true [Install] WantedBy=timers.target >bill.timer
+        systemctl daemon-reload`);
+    await install('2098-01-01');
+    await cluster.onAll('systemctl enable --now bill.timer');
+    await cluster.form();
+    await cluster.configure('property fencing-enabled=false');
+    await must('systole service add bill --unit bill.timer --no-data');
+    expect(await each('systemctl is-active bill.timer')).toEqual(['inactive', 'inactive']);
+    await must('systole configure undo');
+    expect((await each('systemctl is-enabled bill.timer')).toSorted()).toEqual(['disabled', 'enabled']);
+
+    await must('systole --wait service add bill --unit bill.timer --no-data');
+    await must('systole --wait service stop bill');
+    await install(await must("date -u -d '+45 seconds' '+%F %T UTC'"));
+    await must('systole service set bill --unit bill.timer');
+    await expect.poll(() => must('systole --json service show bill'), poll).not.toContain('2098');
+    const next = async (): Promise<number> =>
+      (JSON.parse(await must('systole --json status || true')) as StatusReport).jobs?.[0]?.next ?? Infinity;
+    await expect.poll(async () => (await next()) < Date.now() / 1000, poll).toBe(true);
+    expect(await runs()).toBe('');
+    await must('systole --wait service start bill');
+    await expect.poll(() => must('systole service show bill'), poll).toMatch(/succeeded on n\d/);
+    const [holder] = /(?<=succeeded on )n\d/.exec(await must('systole service show bill')) ?? [];
+    await must(`systole --wait service move bill ${holder === 'n1' ? 'n2' : 'n1'}`);
+    expect([await runs(), await next()]).toEqual([
+      'x',
+      expect.toSatisfy((at: number) => at > Date.UTC(2098, 6) / 1000),
+    ]);
   });
 });

@@ -137,6 +137,8 @@ export interface Installation {
   readonly hasStoredData?: boolean;
   /** The mounts that contain its state, other than those of the operating system. `isShared` is set for a network or cluster file system. */
   readonly dataMounts?: readonly { readonly point: string; readonly isShared: boolean }[];
+  /** Present if the unit is a timer that only starts one service at calendar times. `schedule` separates its events with `; `. */
+  readonly calendarTimer?: { readonly service: string; readonly schedule: string };
   /** Its timers that have `Persistent=true`, with the service that each starts, and its calendar events. */
   readonly persistentTimers?: readonly {
     readonly timer: string;

@@ -13,7 +13,8 @@ export function programOf({ agent, parameters }: Primitive): Program | undefined
   const unit = agent.class === 'lsb' ? undefined : ownUnit(agent);
   if (unit !== undefined) return { kind: 'unit', value: unit };
   const parameter = (name: string): string => unconditionalValues(parameters).get(name) ?? '';
-  if (isJobAgent(agent) && parameter('unit') !== '') return { kind: 'unit', value: parameter('unit') };
+  if (isJobAgent(agent) && parameter('unit') !== '')
+    return { kind: 'unit', value: parameter('timer') || parameter('unit') };
   if (isComposeAgent(agent)) return { kind: 'compose', value: parameter('directory') };
   return isCommandAgent(agent) ? { kind: 'command', value: parameter('command') } : undefined;
 }

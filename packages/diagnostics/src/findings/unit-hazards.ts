@@ -187,7 +187,7 @@ function wordsFor(
     case 'persistent':
       return {
         text: `${unit} has Persistent=true on ${nodes}, and each node records its own last run, so the job runs again after every move`,
-        advice: `set Persistent=false (${sh`systemctl edit ${unit}`}), unless the job of ${name} is safe to repeat`,
+        advice: `let the cluster run its schedule (${sh`systole service set ${service ?? resource} --unit ${unit}`}), or set Persistent=false (${sh`systemctl edit ${unit}`})`,
       };
     case 'workers':
       return {

@@ -1,7 +1,7 @@
 /** Inspects how a unit, command or Compose project that is about to become a service is installed on this machine. */
 import { createSocket } from 'node:dgram';
 import { existsSync } from 'node:fs';
-import { readFile, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -10,7 +10,6 @@ import { withParts, withTriggered } from '@systole/diagnostics/findings/unit-fac
 import { timeSpanMs } from '@systole/diagnostics/findings/unit-hazards';
 import { defined, ignoreCodes, sh } from '@systole/kernel';
 import { separateStorageOf } from '@systole/linux/system/separate-storage';
-import { literalValue, parseCommandEnvironment } from '@systole/ra/environment-file';
 import { subnetContains } from '@systole/services/definition/subnet';
 import { type Launch, launchOfCommand, launchOfUnit } from '../rehearsal/launch.ts';
 import { describeObstacle, rehearse } from '../rehearsal/rehearse.ts';
@@ -21,6 +20,7 @@ import { schedulesIn } from '../units/timer-runs.ts';
 import { isLinked } from '../units/unit-links.ts';
 import { queryUnits } from '../units/units.ts';
 import { digestConfiguration, usualConfiguration } from './configuration-files.ts';
+import { environmentFileProblems } from './environment-file.ts';
 import {
   likelyState,
   localState,
@@ -76,7 +76,8 @@ export async function unitsOfService(unit: string, timeoutMs: number): Promise<r
 }
 
 const unitProperties =
-  'Id,Persistent,Unit,TimersCalendar,ActiveState,UnitFileState,Type,RemainAfterExit,TriggeredBy,' +
+  'Id,Persistent,Unit,TimersCalendar,TimersMonotonic,OnClockChange,OnTimezoneChange,OnSuccess,' +
+  'ActiveState,UnitFileState,Type,RemainAfterExit,TriggeredBy,' +
   'WorkingDirectory,FragmentPath,TimeoutStartUSec,TimeoutStopUSec,StateDirectory,ReadWritePaths';
 
 interface ShownUnit {
@@ -146,6 +147,7 @@ async function installedUnit(unit: string, isJob: boolean): Promise<Software> {
     ...rehearsed,
     problems: [...rehearsed.problems, ...unsuitable],
     ...(persistentTimers.length > 0 && { persistentTimers }),
+    ...defined({ calendarTimer: calendarTimerOf(own, others) }),
     unitId: own.value('Id') ?? unit,
     ...((await isLinked(own.value('Id') ?? unit)) && { isLinked: true }),
     isRunning: timed.some(({ value }) => /^(?:active|activating|reloading)$/.test(value('ActiveState') ?? '')),
@@ -157,6 +159,15 @@ async function installedUnit(unit: string, isJob: boolean): Promise<Software> {
       paths,
     )),
   };
+}
+
+/** A job has no other triggers, and does not wait for the units that follow its service. */
+function calendarTimerOf({ text, value }: ShownUnit, others: readonly ShownUnit[]): Installation['calendarTimer'] {
+  const [schedules, service] = [schedulesIn(text), others.find(({ name }) => name === value('Unit'))];
+  const hasOtherTriggers = /^(?:TimersMonotonic=.|On(?:Clock|Timezone)Change=yes)/m.test(text);
+  if (schedules.length === 0 || hasOtherTriggers || service?.name.endsWith('.service') !== true) return undefined;
+  if (service.value('OnSuccess') !== undefined) return undefined;
+  return { service: service.name, schedule: schedules.toSorted().join('; ') };
 }
 
 function cluesOfUnits(all: readonly ShownUnit[]): Omit<StateClues, 'pids'> {
@@ -196,21 +207,10 @@ async function installedCommand(command: string, request: ServiceSurveyRequest, 
   return {
     ...nothing,
     ...rehearsed,
-    problems: [...rehearsed.problems, ...(await ambiguousValues(environmentFile))],
+    problems: [...rehearsed.problems, ...(await environmentFileProblems(environmentFile))],
     ...state,
     ...(await filesOf(name, [launch], launch.environmentFiles)),
   };
-}
-
-/** The rehearsal reports a file that cannot be read. The problems never quote a line, which may hold a secret. */
-async function ambiguousValues(file: string | undefined): Promise<readonly string[]> {
-  if (file === undefined || (await statOf(file))?.isFile() !== true) return [];
-  return parseCommandEnvironment(await readFile(file, 'latin1'))
-    .assignments.filter((one) => one.quoting !== 'unbalanced' && literalValue(one) !== one.value)
-    .map(
-      ({ line }) =>
-        `line ${line} of ${file} has a backslash that systemd would remove, but Systole keeps; put the value in single quotes, without escapes`,
-    );
 }
 
 /** Images also declare volumes for caches and sockets, so an anonymous volume counts by its mount point and its content. */

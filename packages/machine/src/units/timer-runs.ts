@@ -14,8 +14,9 @@ const show = (site: Site, unit: string, properties: string): Promise<string> =>
 /** A start that systemd skips has no invocation ID. */
 const skippedPrefix = 'skipped-';
 
-const serviceOf = async (site: Site, timer: string): Promise<string> =>
-  valueIn(await show(site, timer, 'Unit'), 'Unit');
+/** A run may still be open when the cluster takes over the timer's schedule, and the job then names the service itself. */
+const serviceOf = async (site: Site, unit: string): Promise<string> =>
+  unit.endsWith('.timer') ? valueIn(await show(site, unit, 'Unit'), 'Unit') : unit;
 
 /** The calendar events in a timer's property `TimersCalendar`. */
 export const schedulesIn = (shown: string): readonly string[] =>

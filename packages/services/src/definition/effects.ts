@@ -147,7 +147,8 @@ const ofJob = <Value>(
   read: ({ own }) =>
     decode(
       parameterOf(
-        own.find(({ agent }) => agent !== undefined && isJobAgent(agent)),
+        // The schedule of a timer is not an option.
+        own.find((one) => one.agent !== undefined && isJobAgent(one.agent) && !parameterOf(one, 'timer')),
         name,
       ) ?? '',
     ),

@@ -15,6 +15,7 @@ import { isSameIp, isSameProgram, programKeys, programsOf } from './programs.ts'
 import type { ServiceRequest } from './request.ts';
 import type { Facts, Server } from './resources.ts';
 import type { LoadedService } from './stored.ts';
+import { couldBeJob, surveyedTimer } from './timers.ts';
 
 export interface Planning {
   readonly configuration: Configuration;
@@ -71,7 +72,9 @@ function serversOf({ request, surveyed, stored, loaded, freeId }: Planning): rea
     const kept =
       declaredStorage(definition) === declaredStorage(current) ? withoutNamedMounts(old?.mounts, current) : undefined;
     const isSearched = !isKept || declarationKeys.some((key) => named.has(key));
+    const timer = isKept && (!named.has('units') || nodes.length === 0) ? old.timer : surveyedTimer(nodes);
     return {
+      ...(timer !== undefined && couldBeJob(definition) && { timer }),
       id: old?.id ?? (index === after.length - 1 ? lastId : undefined) ?? freeId(base),
       defaults: defined({ start, stop, files, excluded }),
       mounts: kept ?? (isSearched ? dataMountsOf(definition, nodes) : undefined),

@@ -12,9 +12,9 @@ import { fastFailoverWarnings } from './fast-failover.ts';
 import { serviceOptions } from './options.ts';
 import { preflight, type Surveys } from './preflight.ts';
 import { programKeys } from './programs.ts';
-import { repeatingTimers } from './repeating-timers.ts';
 import { allowingReplicatedFiles } from './replicated-files.ts';
 import type { ServiceRequest } from './request.ts';
+import { repeatingTimers } from './timers.ts';
 
 export type FencingProblem = FencingMeans['problem'];
 

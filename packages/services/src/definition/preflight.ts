@@ -124,6 +124,7 @@ export function refuseDuplicates(
     const used = [
       agent && (isJobAgent(agent) ? parameterOf(primitive, 'unit') : ownUnit(agent)),
       traitsOf(agent).feature === 'compose' && parameterOf(primitive, 'directory'),
+      agent && isJobAgent(agent) && parameterOf(primitive, 'timer'),
     ];
     const program = programsOf(definition).find(({ kind, value }) => kind !== 'command' && used.includes(value));
     if (program !== undefined) throw refused(`${program.value} already belongs to the resource ${id}`);

@@ -32,12 +32,15 @@ import { type Part, type Values, valuesOf } from './effects.ts';
 import { type Layout, metaOf } from './layout.ts';
 import type { Definition } from './options.ts';
 import { programsOf } from './programs.ts';
+import type { CalendarTimer } from './timers.ts';
 
 export interface Server {
   readonly id: string;
   readonly defaults: Defaults;
   /** The value of `data-mounts`. */
   readonly mounts?: string | undefined;
+  /** Present if the program is a timer that the cluster runs as a job. */
+  readonly timer?: CalendarTimer;
 }
 
 export interface Dependency {
@@ -120,15 +123,16 @@ function agentOf({ kind, value }: Program, isJob: boolean): AgentName {
   return kind === 'unit' ? { class: 'systemd', type: value.replace(/\.service$/, '') } : ourAgent(kind);
 }
 
-function serverOf(definition: Definition, { id, mounts }: Server, part: Part): Primitive {
+function serverOf(definition: Definition, { id, mounts, timer }: Server, part: Part): Primitive {
   const [{ kind, program }, { stateless }] = [part, definition];
   const monitor = stateless
     ? operation('monitor', 100_000, '2s')
     : operation('monitor', kind === 'compose' ? 60_000 : 100_000, '5s');
-  const isJob = definition.schedule !== undefined;
+  const isJob = definition.schedule !== undefined || timer !== undefined;
   const own = {
     parameters: {
       ...(kind === 'unit' && isJob && { unit: program?.value }),
+      ...(timer && { unit: timer.service, schedule: timer.schedule, timer: program?.value }),
       ...(kind === 'command' && { command: program?.value }),
       ...(kind === 'compose' && { directory: program?.value }),
     },

@@ -25,6 +25,7 @@ import { durationMs, hasEffectOnValues, isReadable, readValues } from './effects
 import { layoutOf, metaOf } from './layout.ts';
 import { type Definition, keysOf, mapOptions, type OptionKey, serviceOptions, withOptions } from './options.ts';
 import { type Facts, resourcesOf } from './resources.ts';
+import { timerOf } from './timers.ts';
 import { parseOptions } from './validation.ts';
 
 export interface LoadedService {
@@ -118,6 +119,7 @@ export function loadService(configuration: Configuration, service: ServiceParts)
       id: one.id,
       defaults: database ? {} : text === undefined ? guessedDefaults(layout, one) : decodeDefaults(one),
       mounts: metaOf(one, 'data-mounts'),
+      ...defined({ timer: timerOf(one) }),
     })),
     checked: layout.main?.id,
     database: database && {

@@ -93,7 +93,7 @@ class Tending {
     return { schedule, timeZone, plannedAt: this.#seen.now };
   }
 
-  *#plan(after: number, schedules = [this.#job.schedule ?? '']): Steps<Plan> {
+  *#plan(after: number, schedules = (this.#job.schedule ?? '').split('; ')): Steps<Plan> {
     const plan = this.#emptyPlan(schedules.join('; '));
     const next = schedules.length === 0 ? undefined : yield* this.#host.nextTime(schedules, plan.timeZone, after);
     return { ...plan, ...defined({ next }) };

@@ -154,11 +154,13 @@ export class NodeKeeper {
         const hasPassed = release?.version === version && release.state === 'ready';
         return hasPassed && demandOf({ service, kind: 'release' }).instance.isServing() ? service : [];
       });
-    const work = due.filter((one) => withPartners(one).every(isAnnounced)).map((one): Work => ({
-      ...one,
-      ...(this.#isRedundant(one) && { isRedundant: true }),
-      ...(one.action.type === 'test' && { passed: passed(one.action) }),
-    }));
+    const work = due
+      .filter((one) => withPartners(one).every(isAnnounced))
+      .map((one): Work => ({
+        ...one,
+        ...(this.#isRedundant(one) && { isRedundant: true }),
+        ...(one.action.type === 'test' && { passed: passed(one.action) }),
+      }));
     for (const one of work.flatMap(withPartners)) {
       this.#busy.set(one.service, one);
       this.#keeper(one).begin(one.action, demandOf(one));

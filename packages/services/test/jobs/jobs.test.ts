@@ -2,16 +2,19 @@
 import type { ResourceRow } from '@systole/api';
 import { type Configuration, emptyCib, emptyConfiguration, type JobRecord, jobsOf, recoveryClass } from '@systole/cib';
 import { jobFindings } from '@systole/diagnostics/findings/jobs';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { configured } from '../../../cli/test/support.ts';
 import { withChangedService } from '../../src/definition/apply.ts';
 import { stagesOf } from '../../src/definition/change-plan.ts';
+import { manualEdits } from '../../src/definition/manual-edits.ts';
 import { needNoDependents } from '../../src/definition/removal.ts';
 import { wholeRequest } from '../../src/definition/request.ts';
+import { repeatingTimers } from '../../src/definition/timers.ts';
 import { jobRows, lateAfterS } from '../../src/jobs/job-rows.ts';
 import { withDismissal, withEnding } from '../../src/jobs/records.ts';
 import { requestRun } from '../../src/jobs/request-run.ts';
-import { added, change, loaded, service, surveyed } from '../definition/support.ts';
+import { serviceNamed } from '../../src/parts.ts';
+import { added, change, loaded, node, service, surveyed } from '../definition/support.ts';
 
 const database = configured('primitive pg ocf:systole:stateful\nclone db pg meta promotable=true', emptyConfiguration);
 const backup = added(service('backup --command dump --schedule 03:00 --with db'), database);
@@ -57,10 +60,57 @@ test('a job cannot get what it could not be added with', () => {
   expect(() => change(backup.configuration, 'backup --unit a.timer')).toThrow('has its own schedule');
 });
 
-test('a timer unit is a job without a schedule of ours', () => {
+test('a timer beside another program is a job without a schedule of ours', () => {
   const { configuration } = added(service('shop --unit shop --unit report.timer --no-data'));
   expect(jobsOf(configuration)).toMatchObject([{ name: 'shop (report.timer)', unit: 'report.timer' }]);
   expect(jobsOf(configuration)[0]?.schedule).toBeUndefined();
+});
+
+describe('a calendar timer', () => {
+  const timers = (...schedules: readonly string[]) =>
+    schedules.map((schedule, index) =>
+      node(`n${index + 1}`, {
+        calendarTimer: { service: 'report.service', schedule },
+        persistentTimers: [{ timer: 'report.timer', service: 'report.service', schedules: [schedule] }],
+      }),
+    );
+  const line = 'report --unit report.timer --no-data';
+  const { configuration } = added(service(line), emptyConfiguration, timers('daily', 'daily'));
+  const after = (before: Configuration, options: string, nodes = timers('weekly')) => {
+    const request = change(before, `report ${options}`);
+    return withChangedService(before, request, surveyed(request, nodes));
+  };
+
+  test('becomes a job, and keeps the definition that was given', () => {
+    expect(jobsOf(configuration)).toMatchObject([{ name: 'report', schedule: 'daily', unit: 'report.service' }]);
+    const report = loaded(configuration, 'report');
+    expect([report.stored, report.current]).toEqual([service(line).definition, service(line).definition]);
+    expect(wholeRequest('report', report, service(line).definition).named.size).toBe(0);
+    expect(manualEdits(configuration, serviceNamed(configuration, 'report'), report)).toEqual([]);
+  });
+
+  test('is read again only by a change that names it', () => {
+    expect(jobsOf(after(configuration, '--shared-data'))).toMatchObject([{ schedule: 'daily' }]);
+    expect(jobsOf(after(configuration, '--unit report.timer'))).toMatchObject([{ schedule: 'weekly' }]);
+    expect(after(configuration, '--unit report.timer', timers('daily'))).toBe(configuration);
+    const observed = added(service(line)).configuration;
+    expect(jobsOf(after(observed, '--unit report.timer'))).toMatchObject([{ schedule: 'weekly' }]);
+  });
+
+  test.for([
+    ['', ['daily', 'daily'], true],
+    ['', ['daily', 'weekly'], false],
+    [' --ip 10.0.0.100', ['daily'], false],
+    [' --unit shop', ['daily'], false],
+  ] as const)(
+    'with "%s" and the schedules %j is taken over, or else must not be persistent',
+    ([more, all, isTaken]) => {
+      const [request, nodes] = [service(line + more), timers(...all)];
+      const [job] = jobsOf(added(request, emptyConfiguration, nodes).configuration);
+      expect(job?.unit).toBe(isTaken ? 'report.service' : 'report.timer');
+      expect(repeatingTimers(request, surveyed(request, nodes)).length === 0).toBe(isTaken);
+    },
+  );
 });
 
 const running: JobRecord = { next: 1000, runs: [{ id: 'a', node: 'n1', trigger: 'schedule', startedAt: 100 }] };
