@@ -1,5 +1,5 @@
 /** PostgreSQL, MariaDB and Redis as services: one stack file, the `service` commands, and the export, on Debian's servers. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { SystemdCluster } from '../lab/systemd-cluster.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
@@ -17,6 +17,8 @@ const stack = `services:
   shop: { mariadb: { data-from: n2, standby: [n3] }, ip: 10.77.0.102/24 }
   cache: { redis: { server-config: /etc/redis/redis-second.conf, no-tls: true }, ip: 10.77.0.103/24 }`;
 
+const eventually = (check: () => unknown): Promise<unknown> => vi.waitFor(check, { timeout: 120_000, interval: 1000 });
+
 const redis = 'REDISCLI_AUTH=secret timeout 5 redis-cli -e -p 6380';
 
 describe('databases in a stack file', { ...skipIf(notHere, unmet), timeout: 900_000 }, () => {
@@ -31,6 +33,40 @@ describe('databases in a stack file', { ...skipIf(notHere, unmet), timeout: 900_
     await cluster.sh('client', `/usr/lib/postgresql/15/bin/pg_isready -h 10.77.0.101 -p 5433`);
     await cluster.sh('client', `${redis} -h 10.77.0.103 SET key 1`);
     expect(await apply(stack)).toContain('the cluster matches the file');
-    expect(await apply(await cluster.sh('n1', 'systole export'))).toContain('the cluster matches the file');
+    const exported = await cluster.sh('n1', 'systole export');
+    expect(exported).not.toContain('omits');
+    expect(await apply(exported)).toContain('the cluster matches the file');
+    expect(await cluster.sh('n2', 'systole service show shop')).toMatch(/database:\s+mariadb[^]*standby:\s+n3/u);
+
+    for (const name of ['orders', 'shop']) {
+      expect(await cluster.sh('n1', `systole service set ${name} --strict`)).toContain('Strict mode is on');
+      expect((await cluster.trySh('n1', `systole diff - <<'END'\n${stack}\nEND`)).stdout).toContain(
+        'strict: yes → (none)',
+      );
+    }
+    expect(await apply(stack)).toContain('Applied: orders (changed), shop (changed)');
+    expect(await cluster.sh('n3', 'systole postgresql setup --standby n3')).toMatch(
+      /n3 is a standby: [^]*n2 is no longer a standby/u,
+    );
+    await eventually(() => cluster.sh('n1', 'systole service move orders n3'));
+    await cluster.sh('n3', `runuser -u postgres -- psql -p 5433 -c 'CREATE TABLE written ()'`);
+
+    await cluster.sh('n1', 'systole service remove shop');
+    expect(
+      await cluster.sh('n1', 'systole service add shop --database mariadb --ip 10.77.0.102/24 --standby n3'),
+    ).toMatch(/n2 is the primary.*\nn3 is a standby: in sync/u);
+
+    // The standby that is switched off must not keep the other one unencrypted.
+    await cluster.sh('n1', 'systole service remove shop; systole service remove orders');
+    await cluster.configure('property fencing-action=off');
+    await cluster.lab.powerOff('n3');
+    await eventually(async () =>
+      expect((await cluster.trySh('n1', 'systole status')).stdout).toMatch(/n3\s+offline *$/mu),
+    );
+    const encrypted = `services:\n${stack.split('\n').at(-1)?.replace(', no-tls: true', '')}`;
+    expect(await cluster.sh('n1', `systole apply - <<'END'\n${encrypted}\nEND`)).toContain('Applied: cache (changed)');
+    await eventually(async () =>
+      expect(await cluster.sh('n2', `${redis} INFO replication`)).toMatch(/master_port:16380\s+master_link_status:up/u),
+    );
   });
 });

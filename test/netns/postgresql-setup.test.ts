@@ -9,7 +9,7 @@ import { needs, skipIf } from '../support/needs.ts';
 import { notHere } from './cluster.ts';
 
 const settings = '/etc/postgresql/15/main';
-const setup = `systole postgresql setup --ip ${serviceAddress}/24`;
+const setup = `systole postgresql setup --name database --ip ${serviceAddress}/24`;
 const standAlone: Setup = {
   ...postgresql,
   install: (cluster) => cluster.onAll('systemctl enable --now postgresql postgresql@15-main'),
@@ -47,14 +47,16 @@ printf '%s\\n' 'ssl = on' "ssl_cert_file = '$PWD/certificate'" "ssl_key_file = '
     const [before, started] = [await footprint(), await startTime()];
 
     await cluster.sh('n1', `printf 'wal_level = minimal\\nmax_wal_senders = 0\\n' >${settings}/conf.d/tuning.conf`);
-    expect(await output('n1', setup)).toMatch(/nothing was changed:\s+wal_level is minimal[^]*max_wal_senders is 0/);
+    expect(await output('n1', setup)).toMatch(
+      /nothing was changed:\s+n1: wal_level is minimal[^]*max_wal_senders is 0/,
+    );
     const missingLibrary = `echo "shared_preload_libraries = 'missing'" >${settings}/conf.d/tuning.conf`;
     await cluster.sh('n1', missingLibrary);
     expect(await output('n1', setup)).toMatch(/would not start again: could not access file "missing"/);
     await cluster.sh('n1', `rm ${settings}/conf.d/tuning.conf`);
     await cluster.sh('n2', 'runuser -u postgres -- createdb precious');
     expect(await output('n1', setup)).toMatch(
-      /cannot tell which node has the data[^]*n2: 15\/main contains the database precious/,
+      /cannot tell which node has the data[^]*n2: contains the database precious/,
     );
     expect(await output('n2', `${setup} --data-from n1`)).toContain('precious, which a copy from n1 would destroy');
     await cluster.sh('n2', 'runuser -u postgres -- dropdb precious; test ! -e ~postgres/.pgpass');
@@ -78,7 +80,7 @@ printf '%s\\n' 'ssl = on' "ssl_cert_file = '$PWD/certificate'" "ssl_key_file = '
 until grep -q ^disabled ${settings}/start.conf; do kill -0 $!; sleep 0.1; done; systole cluster cancel; ! wait $!`,
     );
     expect(cancelled).toContain('All its changes were rolled back');
-    expect(cancelled).toMatch(/was cancelled\s+All changes were rolled back/);
+    expect(cancelled).toMatch(/was cancelled\s+database was not added, and all changes were rolled back/);
     expect(await footprint()).toEqual(before);
 
     await cluster.sh(
@@ -90,9 +92,9 @@ until grep -q ^disabled ${settings}/start.conf; do kill -0 $!; sleep 0.1; done; 
     expect(await login('disable')).toContain('no pg_hba.conf entry');
 
     await eventually(async () => expect(await sql('SELECT sync_state FROM pg_stat_replication')).toBe('sync'));
-    await eventually(async () => expect(await output('n2', 'systole postgresql setup')).toContain('Strict mode is on'));
+    await eventually(async () => expect(await output('n2', `${setup} --strict`)).toContain('Strict mode is on'));
     for (const node of cluster.nodes)
-      expect(await cluster.sh(node, setup)).toMatch(/synchronous standby. Nothing was changed/);
+      expect(await cluster.sh(node, setup)).toMatch(/n2 is a standby: in sync.*\nNothing was changed/);
     const onBoth = (script: string): Promise<string[]> =>
       Promise.all(cluster.nodes.map((one) => cluster.sh(one, script)));
     expect(await cluster.sh('n2', 'ls /var/lib/postgresql/15')).toBe('main');
@@ -152,9 +154,9 @@ until grep -q ^disabled ${settings}/start.conf; do kill -0 $!; sleep 0.1; done; 
     await sql('n1', "CREATE ROLE app LOGIN PASSWORD 'secret'; ALTER ROLE postgres PASSWORD 'secret'");
     expect(await output('n1', `systole node standby n2; ${setup}`)).toContain('first run: systole node online n2');
     expect(await cluster.sh('n2', `systole node online n2; ${setup} --no-tls`)).toMatch(
-      /n1 is the primary[^]*n2 is the synchronous standby/,
+      /n1 is the primary[^]*n2 is a standby: in sync/,
     );
-    for (const option of ['--standby n9', '--nic lo', '--name other', '--allow none', `--ip ${serviceAddress}/16`])
+    for (const option of ['--standby n9', '--nic none', '--name other', '--allow none', '--ip 10.77.0.99'])
       expect({ option, ...(await cluster.trySh('n1', `systole postgresql setup ${option}`)) }).not.toMatchObject({
         code: 0,
       });

@@ -106,14 +106,14 @@ describe('an upgrade', { ...skipped, timeout: 900_000 }, () => {
       const [primary, before] = [await served(), await runs()];
       expect(await cluster.sh('n1', 'systole export')).toMatch(/store:\s+redis:\s+no-tls: true/u);
       expect(await cluster.sh('n1', 'systole export | systole apply -')).not.toContain('changed:');
-      await cluster.sh('n1', 'systole redis setup');
+      await cluster.sh('n1', 'systole redis setup --tls');
       const standby = primary === 'n1' ? 'n2' : 'n1';
       await expect
         .poll(() => redis(standby, 'INFO replication'), poll)
         .toMatch(/master_port:16379\s+master_link_status:up/u);
       await served();
       expect(await runs()).toEqual(before);
-      expect(await cluster.sh('n2', 'systole redis setup')).toContain('Nothing was changed');
+      expect(await cluster.sh('n2', 'systole redis setup --tls')).toContain('Nothing was changed');
     },
   );
 });

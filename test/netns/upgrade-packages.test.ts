@@ -134,7 +134,7 @@ describe(
           await writes.continue();
         }
         expect(await cluster.sh('n3', 'systole postgresql setup --standby n2 --standby n3')).toMatch(
-          /n3 is \w+ a?synchronous standby/,
+          /n3 is a standby: (?:in sync|asynchronous)/,
         );
         expect(await servers(cluster)).toEqual(before);
         await eventually(() => cluster.sh('n3', 'systole service move database n3'));

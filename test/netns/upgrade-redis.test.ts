@@ -50,7 +50,7 @@ const nodeByNode: Fault = {
 
 const encryption: Fault = {
   name: 'encryption',
-  inject: ({ cluster, active }) => withoutRestartOrCopy(cluster, () => cluster.sh(active, 'systole redis setup')),
+  inject: ({ cluster, active }) => withoutRestartOrCopy(cluster, () => cluster.sh(active, 'systole redis setup --tls')),
 };
 
 const skipped = skipIf(notHere, needs('ipmi_sim', 'fence_ipmilan', ...redis.needs).unmet, await withoutRelease());

@@ -7,8 +7,8 @@ export interface PostgresqlSurveyRequest {
   readonly id: string;
   /** The members that answer. */
   readonly nodes: readonly string[];
-  /** All but `member` start a stopped server for the inspection, without listening on the network. */
-  readonly question: 'data' | 'primary' | 'standby' | 'member';
+  /** `data`, `primary` and `standby` start a stopped server for the inspection, without listening on the network. */
+  readonly question: 'data' | 'primary' | 'standby' | 'member' | 'encryption';
   /** The ID of the primitive, which need not exist yet. */
   readonly resource: string;
   /** Its parameters. `data` uses `cluster` instead. */
@@ -27,7 +27,7 @@ const texts = Type.Array(text, { maxItems: 256 });
 export const postgresqlSurveySchema = strictObject({
   id: Type.String({ maxLength: 64 }),
   nodes: texts,
-  question: Type.Enum(['data', 'primary', 'standby', 'member']),
+  question: Type.Enum(['data', 'primary', 'standby', 'member', 'encryption']),
   resource: Type.String({ pattern: '^[^/\\s]{1,200}$' }),
   parameters: Type.Optional(Type.Record(Type.String(), text)),
   cluster: Type.Optional(text),

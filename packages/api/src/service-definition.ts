@@ -64,6 +64,8 @@ export interface ServiceCommandRequest {
   readonly isForced?: boolean;
   /** The plan may contain questions for the author. */
   readonly mayAsk?: boolean;
+  /** The dry run checks a command that follows immediately, so it may start a stopped database server to inspect it. */
+  readonly willApply?: boolean;
   /** For `set`: the options, or their values, to remove. */
   readonly removals?: readonly { readonly key: string; readonly value?: string }[];
   /** For `set`: the volume is to fill its disks. */
@@ -107,6 +109,7 @@ const commandSchema = strictObject({
   isDryRun: flag,
   isForced: flag,
   mayAsk: flag,
+  willApply: flag,
   removals: Type.Optional(Type.Array(strictObject({ key: word, value: Type.Optional(Type.String()) }))),
   grows: flag,
   release: Type.Optional(releaseSchema),

@@ -65,52 +65,46 @@ export interface PostgresqlAnswers {
   /** Has no server if PostgreSQL is not installed. */
   readonly data: {
     readonly server?: {
-      readonly cluster: string;
-      /** The parameters of the recipe that describe it. */
-      readonly recipe: readonly string[];
+      /** Those that describe its installation. */
+      readonly parameters: Readonly<Record<string, string>>;
       /** What it has that a new server would not. */
       readonly contents: readonly string[];
       /** The agent has managed it before, under this resource's name. */
-      readonly hasRecord: boolean;
+      readonly isFormerCopy: boolean;
     };
   };
   readonly primary: Pick<PrimarySetup, 'before' | 'rules' | 'hasRole' | 'standbyNames'> & {
     readonly verdict: Verdict;
     readonly opensAddresses: boolean;
+    /** `pg_hba.conf` with the `rules`. */
+    readonly hba: string;
     readonly source: CopySource;
   };
   readonly standby: {
     readonly before: StandAloneState;
+    readonly hba: string;
     readonly contents: readonly string[];
     /** In the file systems of the data directory and the tablespaces. */
     readonly freeBytes: number;
     /** The locations of the primary's tablespaces that the server's user cannot write or create here. */
     readonly unusableTablespaces: readonly string[];
   };
-  /** A server of an existing pair. */
+  /** A server of an existing database. */
   readonly member: {
-    /** The database clusters on its node. */
-    readonly installed: readonly string[];
-    /** Only the cluster starts it. */
-    readonly isDisabled: boolean;
-    readonly hasRecord: boolean;
-    readonly hasPassword: boolean;
     readonly hba: string;
-    /** The lines that `pg_hba.conf` lacks for the clients' networks, or for everything if the replication user is missing. */
-    readonly rules: readonly string[];
     /** Only while it is running as the primary. */
     readonly primary?: {
       readonly version: number;
-      readonly hasRole: boolean;
-      /** It accepts connections at the floating IP address. */
-      readonly isListening: boolean;
       /** The number of standbys for which it has WAL senders and replication slots. */
       readonly standbysMax: number;
       readonly source: CopySource;
     };
-    /** Whether its node can log in to the primary for replication, and for pg_rewind. */
-    readonly canReplicate: boolean;
-    readonly canRewind: boolean;
+  };
+  /** Whether the primary can require TLS. */
+  readonly encryption: {
+    readonly verdict: Verdict;
+    /** A rule that the setup has added to `pg_hba.conf` does not require TLS, or admits the superuser. */
+    readonly hasOpenRules: boolean;
   };
 }
 

@@ -94,10 +94,11 @@ add rule ip broken out oifname != lo tcp dport 5432 drop'`,
   },
 };
 
-/** The set-up of the guide. The cluster may have further nodes. */
+/** The set-up of the guide, with the name of the example. The cluster may have further nodes. */
 export async function setUpTwoStandbys(cluster: SystemdCluster): Promise<void> {
   const steps = stepsOf(sectionOf('docs/how-to/postgresql.md', 'Set up')).filter(({ places }) => places[0] === 'n1');
-  for (const { script } of steps) await cluster.sh('n1', withLabAddresses(script));
+  for (const { script } of steps)
+    await cluster.sh('n1', withLabAddresses(script).replace('postgresql setup', '$& --name database'));
   await createOrders(cluster);
 }
 

@@ -1,15 +1,17 @@
 /** Options of the `service` commands. */
-import { flagOf, isRepeatable, optionKeys, serviceOptions } from '@systole/services/definition/options';
+import { flagOf, isRepeatable, type OptionKey, optionKeys, serviceOptions } from '@systole/services/definition/options';
 
 type Row = readonly [syntax: string, description: string, use?: 'repeatable'];
 
-export const addOptions = optionKeys.flatMap((key): readonly Row[] => {
+export function rowsOf(key: OptionKey): readonly Row[] {
   const { flag, choices, value = choices?.join('|'), help, helpIfOff } = serviceOptions[key];
   if (flag === false) return [];
   const syntax = `--${flagOf(key)}${value === undefined ? '' : ` ${value}`}`;
   if (isRepeatable(key)) return [[syntax, `${help}; may be repeated`, 'repeatable']];
   return [[syntax, help], ...(helpIfOff === undefined ? [] : [[`--no-${flagOf(key)}`, helpIfOff] as const])];
-});
+}
+
+export const addOptions = optionKeys.flatMap(rowsOf);
 
 export const setOptions = [
   ...addOptions,

@@ -1,6 +1,7 @@
 /** The `postgresql` level. */
 import { any, type Level } from '../interpreter/command-tree.ts';
-import { postgresqlOptions, postgresqlSetupOptions } from '../options/postgresql.ts';
+import { postgresqlOptions } from '../options/postgresql.ts';
+import { setupOf } from './databases.ts';
 
 const recovery = () => import('../commands/postgresql/recovery.ts');
 
@@ -11,32 +12,19 @@ export const postgresql: Level = {
   summary: 'set up and recover a PostgreSQL primary and its standbys',
   children: [
     {
-      word: 'setup',
-      summary: 'set up a PostgreSQL primary and its standbys',
-      safety: 'bypasses-daemon',
-      usage: ['[--ip IP[/PREFIX]] [OPTION …]'],
-      details:
-        "Run it once, on any member. It checks all servers, restarts the one that has the data under the cluster's control, and " +
-        'copies the data to the standbys. It never overwrites a server that has data. One standby is synchronous, and another ' +
-        'takes its place if it fails. For an existing database, it adds and removes standbys to match --standby, also offline ' +
-        'ones, and repairs the replication user.\n\n' +
-        'The cluster finishes a setup whose command is killed. After a failure, Ctrl-C or "systole cluster cancel", it ' +
-        'restores the stand-alone servers.\n\n' +
-        'For a resource that has the parameter rep_mode, it enables automatic rejoin, which restarts the servers.',
-      options: postgresqlSetupOptions,
-      examples: [
-        'systole postgresql setup --ip 10.0.0.100/24',
-        'systole postgresql setup --ip 10.0.0.100 --data-from n1 --standby n2 --standby n3',
-      ],
-      ...onThisNode,
-      run: async (context, args) => (await import('../commands/postgresql/setup.ts')).setup(context, args),
+      ...setupOf(
+        'postgresql',
+        'One standby is synchronous, and another takes its place if it fails. For a resource that has the parameter rep_mode, the ' +
+          'command enables automatic rejoin, which restarts the servers.',
+      ),
+      run: async (context, args) => (await import('../commands/postgresql/convert.ts')).convertOrSetUp(context, args),
     },
     {
       word: 'encrypt',
       summary: 'make a running database require TLS, for replication and for the clients that the setup has admitted',
       safety: 'bypasses-daemon',
       details:
-        'Run it as root on the primary, while all standbys are streaming. Nothing is restarted. The rules that the setup added to ' +
+        'This is "service set NAME --tls". Run it while all standbys are streaming. Nothing is restarted. The rules that the setup added to ' +
         'pg_hba.conf then require TLS, and do not admit the superuser. It refuses if a connected client could be locked out.',
       options: postgresqlOptions,
       changesMachine: true,

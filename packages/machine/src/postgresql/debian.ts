@@ -3,7 +3,7 @@ import { existsSync, globSync, rmSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { SystoleError } from '@systole/kernel';
 import type { StandAloneState } from '@systole/procedures/task';
-import { oldestPostgresql } from '@systole/services/recipes/services';
+import { oldestPostgresql, type Parameters, postgresqlPaths } from '@systole/services/databases/kinds';
 import { runFileSync } from '../system/run-file.ts';
 import { readConfig, replaceConfig, replaceHba } from './config-files.ts';
 import { isRunning, type LocalServer, reload, runAs, serverOf, start } from './local-server.ts';
@@ -25,31 +25,22 @@ export function readSetting({ owner, bin, config, data }: ServerFiles, name: str
   return runAs(owner, [join(bin, 'postgres'), '-C', name, ...directory, '-c', `config_file=${config}`]);
 }
 
-/** A database cluster such as `15/main`, and the recipe's parameters for it. Undefined if PostgreSQL is not installed. */
+/** A database cluster such as `15/main`, and the parameters that describe it. Undefined if PostgreSQL is not installed. */
 export function describeCluster(
   wanted: string | undefined,
-): { readonly cluster: string; readonly recipe: readonly string[]; readonly server: LocalServer } | undefined {
+): { readonly parameters: Parameters; readonly server: LocalServer } | undefined {
   const installed = installedClusters();
   const cluster = wanted ?? (installed.length === 1 ? installed[0] : undefined);
   if (installed.length === 0) return undefined;
   if (cluster === undefined || !installed.includes(cluster))
     throw new SystoleError('invalid', `specify --cluster with one of: ${installed.join(', ')}`);
-  const [version = '', name = ''] = cluster.split('/');
+  const [version = ''] = cluster.split('/');
   if (Number(version) < oldestPostgresql)
     throw new SystoleError('refused', `PostgreSQL ${version} is too old; upgrade to ${oldestPostgresql} or later`);
   const files = { owner: 'postgres', bin: `/usr/lib/postgresql/${version}/bin`, config: configOf(cluster) };
   const [port, data] = [readSetting(files, 'port'), readSetting(files, 'data_directory')];
-  return {
-    cluster,
-    recipe: [`version=${version}`, `cluster=${name}`, `pgdata=${data}`, ...(port === '5432' ? [] : [`port=${port}`])],
-    server: {
-      ...serverOf(new Map()),
-      ...files,
-      port,
-      data,
-      logfile: `/var/log/postgresql/postgresql-${version}-${name}.log`,
-    },
-  };
+  const parameters = { ...postgresqlPaths(cluster), pgdata: data, ...(port !== '5432' && { pgport: port }) };
+  return { parameters, server: serverOf(new Map(Object.entries(parameters))) };
 }
 
 export const readHba = (server: LocalServer): string => readConfig(server, readSetting(server, 'hba_file'));

@@ -6,22 +6,16 @@ import { defined, SystoleError } from '@systole/kernel';
 import type { CopySource, PostgresqlAnswers } from '@systole/procedures/task';
 import {
   checkedSettings,
+  checkEncryption,
   checkPrimary,
   connectionsPerStandby,
+  type EncryptionFacts,
   type PrimaryFacts,
 } from '@systole/services/postgresql/checks';
-import { missingRules, withRules } from '@systole/services/postgresql/hba';
+import { missingRules, withRules, withTlsOnly } from '@systole/services/postgresql/hba';
 import { hasRecord } from './agent-state.ts';
+import { describeCluster, listensEverywhere, readHba, readSetting, standAloneState } from './debian.ts';
 import {
-  describeCluster,
-  installedClusters,
-  listensEverywhere,
-  readHba,
-  readSetting,
-  standAloneState,
-} from './debian.ts';
-import {
-  askPrimary,
   asRunning,
   contentsOf,
   hasDatabase,
@@ -73,11 +67,11 @@ function freeBytesIn(paths: readonly string[]): number {
 function surveyData({ cluster: wanted, resource }: Request): PostgresqlAnswers['data'] {
   const found = describeCluster(wanted);
   if (found === undefined) return {};
-  const { server, ...described } = found;
+  const { server, parameters } = found;
   // The agent protects its own copy. It may be a former primary, which must not start without the agent.
   const isKnown = hasRecord(resource) && hasDatabase(server);
   const contents = isKnown ? [`the data of the former resource ${resource}`] : storedContents(server);
-  return { server: { ...described, contents, hasRecord: isKnown } };
+  return { server: { parameters, contents, isFormerCopy: isKnown } };
 }
 
 function surveyPrimary(server: LocalServer, { resource, networks, parameters }: Request): PostgresqlAnswers['primary'] {
@@ -112,6 +106,7 @@ function surveyPrimary(server: LocalServer, { resource, networks, parameters }: 
       rules,
       hasRole,
       opensAddresses,
+      hba,
       source,
       ...defined({ standbyNames: standbyNames ?? undefined }),
     };
@@ -122,6 +117,7 @@ function surveyStandby(server: LocalServer, { resource, tablespaces = [] }: Requ
   const before = { ...standAloneState(server), hasAgentState: hasRecord(resource) };
   return {
     before,
+    hba: readHba(server),
     contents: before.hasAgentState ? [] : storedContents(server),
     freeBytes: freeBytesIn([server.data, ...tablespaces]),
     unusableTablespaces: tablespaces.filter(
@@ -133,32 +129,33 @@ function surveyStandby(server: LocalServer, { resource, tablespaces = [] }: Requ
 function asPrimary(server: LocalServer): PostgresqlAnswers['member']['primary'] {
   // A standby may not accept connections yet.
   if (!isRunning(server) || existsSync(`${server.data}/standby.signal`)) return undefined;
-  const addresses = query(server, 'SHOW listen_addresses');
   return {
     version: Math.floor(Number(query(server, 'SHOW server_version_num')) / 10_000),
-    hasRole: hasUser(server),
-    isListening: listensEverywhere(server, addresses) || addresses.includes(server.address),
     standbysMax: Number(query(server, capacityQuery)),
     source: sourceOf(server),
   };
 }
 
-function surveyMember(server: LocalServer, { resource, networks }: Request): PostgresqlAnswers['member'] {
-  const { startConf, hasPassword } = standAloneState(server);
-  const [hba, primary] = [readHba(server), asPrimary(server)];
-  const wanted =
-    primary?.hasRole === false ? { user: server.user, networks } : { user: undefined, networks: networks ?? [] };
-  const canReplicate = hasPassword && askPrimary(server, 'replication=true', 'IDENTIFY_SYSTEM').ok;
+const surveyMember = (server: LocalServer): PostgresqlAnswers['member'] => ({
+  hba: readHba(server),
+  ...defined({ primary: asPrimary(server) }),
+});
+
+const sessionsQuery = (user: string): string => `SELECT json_build_object(
+  'hasScramPassword', (SELECT rolpassword LIKE 'SCRAM-%' FROM pg_authid WHERE rolname = '${user.replaceAll("'", "''")}'),
+  'sessions', (SELECT coalesce(json_agg(json_build_object('user', usename, 'address', host(client_addr), 'hasTls', ssl)), '[]')
+    FROM pg_stat_activity JOIN pg_stat_ssl USING (pid) WHERE NOT client_addr << '127.0.0.0/8' AND client_addr <> '::1'
+    AND pid NOT IN (SELECT active_pid FROM pg_replication_slots WHERE ${isAgentSlot} AND active)))`;
+
+function surveyEncryption(server: LocalServer): PostgresqlAnswers['encryption'] {
+  const live = JSON.parse(query(server, sessionsQuery(server.user))) as Pick<
+    EncryptionFacts,
+    'hasScramPassword' | 'sessions'
+  >;
+  const [hba, { user, owner: superuser }] = [readHba(server), server];
   return {
-    installed: installedClusters(),
-    isDisabled: /^\s*disabled/m.test(startConf),
-    hasRecord: hasRecord(resource),
-    hasPassword,
-    hba,
-    rules: missingRules(hba, { ...accessOf(server), ...wanted }),
-    ...defined({ primary }),
-    canReplicate,
-    canRewind: canReplicate && askPrimary(server, 'dbname=postgres', 'SELECT').ok,
+    verdict: checkEncryption({ ...live, user, superuser, hba }),
+    hasOpenRules: withTlsOnly(hba, superuser) !== hba,
   };
 }
 
@@ -169,5 +166,11 @@ export function surveyServer(request: Request): PostgresqlAnswers[Request['quest
   const missing = [server.bin, server.config].find((path) => !existsSync(path));
   if (missing !== undefined)
     throw new SystoleError('notFound', `${missing} does not exist; install the same PostgreSQL version on every node`);
-  return { primary: surveyPrimary, standby: surveyStandby, member: surveyMember }[question](server, request);
+  const surveys = {
+    primary: surveyPrimary,
+    standby: surveyStandby,
+    member: surveyMember,
+    encryption: surveyEncryption,
+  };
+  return surveys[question](server, request);
 }

@@ -1,7 +1,8 @@
 /** The kinds of databases. A new kind needs a row here, a driver for its agent, and the inspection of its server in `machine`. */
-import type { Definition, OptionKey } from '../definition/options.ts';
 
 export type Parameters = Readonly<Record<string, string>>;
+
+type Selector = 'cluster' | 'server-config';
 
 export interface KindDescription {
   readonly title: string;
@@ -10,13 +11,19 @@ export interface KindDescription {
   /** Debian's packages. */
   readonly packages: string;
   /** The options that only some kinds have, each with the agent's parameter that it decides, if any. */
-  readonly options: Readonly<Partial<Record<OptionKey, string | true>>>;
+  readonly options: Readonly<Record<string, string | true>>;
   /** The parameters that every resource has. */
   readonly parameters: Parameters;
   /** Selects the parameters that describe the installation. An inspection of the first primary supplies them. */
   readonly installed: (parameters: Parameters) => Parameters;
-  /** The options that select this installation on a node with several, unless it is the usual one. */
-  readonly selectors?: (parameters: Parameters) => Definition;
+  /** The option that selects one of several servers on a node. */
+  readonly selector?: Selector;
+  /** Its value for the server with these parameters, unless that is the usual server. */
+  readonly selected?: (parameters: Parameters) => string | undefined;
+  /** Whether a definition may mean the server with these parameters. */
+  readonly selects: (definition: Readonly<Partial<Record<Selector, string>>>, parameters: Parameters) => boolean;
+  /** A service with this name has these IDs. The servers keep their state under them, also after a removal. */
+  readonly fixedIds?: { readonly service: string; readonly server: string; readonly address: string };
   /** The parameters through which its agent learns the nodes, and the floating IP address, which then cannot change. */
   readonly nodesParameter?: string;
   readonly addressParameter?: string;
@@ -42,7 +49,7 @@ const only =
     Object.fromEntries(Object.entries(parameters).filter(([name]) => names.includes(name)));
 
 /** Debian's database cluster, such as `15/main`. */
-export const postgresqlClusterOf = ({ config = '' }: Parameters): string | undefined =>
+const postgresqlClusterOf = ({ config = '' }: Parameters): string | undefined =>
   /^\/etc\/postgresql\/(\d+\/[^/]+)\/postgresql\.conf$/u.exec(config)?.[1];
 
 /** The paths of Debian's layout. */
@@ -55,6 +62,9 @@ export function postgresqlPaths(cluster: string): Parameters {
   };
 }
 
+/** Older servers do not tell a client whether they are the primary, which automatic rejoin relies on. */
+export const oldestPostgresql = 14;
+
 const postgresql: KindDescription = {
   title: 'PostgreSQL',
   agent: 'pgsql',
@@ -65,10 +75,10 @@ const postgresql: KindDescription = {
     const cluster = postgresqlClusterOf(parameters);
     return { ...(cluster !== undefined && postgresqlPaths(cluster)), ...only('pgdata', 'pgport')(parameters) };
   },
-  selectors: (parameters) => {
-    const cluster = postgresqlClusterOf(parameters);
-    return cluster === undefined || cluster.endsWith('/main') ? {} : { cluster };
-  },
+  selector: 'cluster',
+  selected: (parameters) => postgresqlClusterOf(parameters)?.replace(/.*\/main$/u, '') || undefined,
+  selects: ({ cluster }, parameters) => cluster === undefined || cluster === postgresqlClusterOf(parameters),
+  fixedIds: { service: 'database', server: 'pgsql', address: 'address' },
   nodesParameter: 'node_list',
   addressParameter: 'master_ip',
   foreignParameter: 'rep_mode',
@@ -87,12 +97,15 @@ const mariadb: KindDescription = {
   options: { strict: 'strict' },
   parameters: {},
   installed: only('port', 'credentials'),
+  selects: (_, { config }) => config === undefined,
   timeouts: { start: 120, stop: 300, promote: 60, demote: 60, notify: 30, monitor: 60, monitorPromoted: 30 },
   policies: { priority: '10' },
   awaitsPromotion: true,
   isRehearsed: true,
   settingsOf: ({ config = '/etc/mysql/mariadb.conf.d' }) => config,
 };
+
+const isUsualRedis = (config = ''): boolean => /^(?:\/etc\/(redis|valkey)\/\1\.conf)?$/u.test(config);
 
 const redis: KindDescription = {
   title: 'Redis',
@@ -101,8 +114,10 @@ const redis: KindDescription = {
   options: { tls: 'tls', 'server-config': true },
   parameters: { appendonly: 'true' },
   installed: only('config', 'bin', 'user', 'credentials'),
-  selectors: ({ config = '' }) =>
-    /^(?:\/etc\/(redis|valkey)\/\1\.conf)?$/u.test(config) ? {} : { 'server-config': config },
+  selector: 'server-config',
+  selected: ({ config }) => (isUsualRedis(config) ? undefined : config),
+  selects: ({ 'server-config': wanted }, { config = '/etc/redis/redis.conf' }) =>
+    wanted === undefined ? isUsualRedis(config) : wanted === config,
   timeouts: { start: 60, stop: 120, promote: 30, demote: 60, notify: 30, monitor: 30, monitorPromoted: 30 },
   policies: { priority: '10' },
   awaitsPromotion: false,
@@ -118,7 +133,7 @@ export type DatabaseName = (typeof databaseNames)[number];
 export const databaseKinds: Readonly<Record<DatabaseName, KindDescription>> = { postgresql, mariadb, redis };
 
 /** False for an option that only other kinds have. */
-export const hasOption = (name: DatabaseName, key: OptionKey): boolean =>
+export const hasOption = (name: DatabaseName, key: string): boolean =>
   key in databaseKinds[name].options || databaseNames.every((one) => !(key in databaseKinds[one].options));
 
 export const credentialsDirectory = (resource: string): string => `/etc/systole/databases/${resource}`;

@@ -12,7 +12,7 @@ import {
 } from '@systole/cib';
 import { programOf } from '@systole/diagnostics/findings/programs';
 import { defined } from '@systole/kernel';
-import { databaseOf, nodesIn, withNodes } from '../databases/layout.ts';
+import { databaseOf, nodesIn, withNodes } from './database-layout.ts';
 import { defaultTimeoutMs, type Defaults } from './defaults.ts';
 import { declarationKeys, readValues, valuesOf } from './effects.ts';
 import { type Layout, layoutOf, metaOf, parameterOf, timeoutOf } from './layout.ts';

@@ -3,7 +3,7 @@ import { type Configuration, diff, emptyCib, type ServiceParts } from '@systole/
 import { sh } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { refused } from '@systole/procedures/run';
-import { removeOwnBans, withFencingPriority } from '../databases/resources.ts';
+import { removeOwnBans, withFencingPriority } from './database-resources.ts';
 import { serviceNamed } from '../parts.ts';
 import { surveyedDefaults } from './defaults.ts';
 import { differingKeys } from './differences.ts';

@@ -27,13 +27,6 @@ export const settingsOf = (definition: Definition): Settings =>
     ...Object.entries(definition.env ?? {}).map(([name, value]) => [`the variable ${name}`, value] as const),
   ]);
 
-/** The addresses of a database cannot be changed, and its access rules can only be added. */
-export const databaseSettings = (nodes: readonly string[], switches: Readonly<Record<string, boolean>>): Settings =>
-  new Map([
-    ...nodes.map((node) => [`the node ${node}`, 'yes'] as const),
-    ...Object.entries(switches).flatMap(([name, isOn]) => (isOn ? [[name, 'yes'] as const] : [])),
-  ]);
-
 const changed = (a: Settings, b: Settings): ReadonlySet<string> =>
   new Set([...a.keys(), ...b.keys()].filter((name) => a.get(name) !== b.get(name)));
 

@@ -10,7 +10,7 @@ import {
 import { type Program, programOf } from '@systole/diagnostics/findings/programs';
 import { defined, formatDuration, parseDuration, sh } from '@systole/kernel';
 import { databaseKinds } from '../databases/kinds.ts';
-import { databaseOf } from '../databases/layout.ts';
+import { databaseOf } from './database-layout.ts';
 import { defaultTimeoutMs, type Defaults, knownChecks, unitMarginMs } from './defaults.ts';
 import { type Layout, metaOf, parameterOf, timeoutOf } from './layout.ts';
 import { type Definition, mapOptions, type OptionKey, type OptionValue } from './options.ts';

@@ -1,6 +1,7 @@
 /** Chooses the IDs and the defaults for a new definition. A part that stays keeps its own, so that a change restarts no more than it must. */
 import { type Configuration, servicesOfConfiguration, unconditionalValues } from '@systole/cib';
 import { defined } from '@systole/kernel';
+import { databaseKinds } from '../databases/kinds.ts';
 import { companionConstraints } from './companion.ts';
 import { dataMountsOf } from './data-mounts.ts';
 import { withoutNamedMounts } from './named-mounts.ts';
@@ -28,6 +29,11 @@ export interface Planning {
   readonly freeId: (base: string) => string;
 }
 
+function fixedIdsOf({ name, definition: { database } }: ServiceRequest) {
+  const ids = database && databaseKinds[database].fixedIds;
+  return ids?.service === name ? ids : undefined;
+}
+
 /** For each wanted element, the position of the existing one that it keeps or, failing that, replaces. */
 function positionsOf<Each>(
   wanted: readonly Each[],
@@ -50,7 +56,8 @@ function serversOf({ request, surveyed, stored, loaded, freeId }: Planning): rea
   const { name, definition, named } = request;
   const { current = {}, facts } = loaded ?? {};
   const [before, after] = [programsOf(current), programsOf(definition)];
-  if (definition.database !== undefined) return facts?.servers ?? [{ id: freeId(`${name}-server`), defaults: {} }];
+  if (definition.database !== undefined)
+    return facts?.servers ?? [{ id: freeId(fixedIdsOf(request)?.server ?? `${name}-server`), defaults: {} }];
   const positions = after.length === 0 ? facts?.servers.map((_, at) => at) : positionsOf(after, before, isSameProgram);
   const base = `${name}-${definition.compose !== undefined && !definition.stateless ? 'containers' : 'server'}`;
   // The last program of a new service has the checks, and gets the ID without a number.
@@ -115,7 +122,7 @@ export function plannedFacts(planning: Planning): Facts {
       resourceDefaults: unconditionalValues(configuration.resourceDefaults),
     },
     addresses: positionsOf(ip, current.ip ?? [], isSameIp, isReplaceable).map(
-      (position) => facts?.addresses[position ?? -1] ?? freeId(`${name}-ip`),
+      (position) => facts?.addresses[position ?? -1] ?? freeId(fixedIdsOf(request)?.address ?? `${name}-ip`),
     ),
     companion: companionOf(planning),
     needs: needs.flatMap((other) => {

@@ -11,7 +11,7 @@ import {
   type ServiceParts,
   unconditionalValues,
 } from '@systole/cib';
-import { isOwnConstraint } from '../databases/resources.ts';
+import { isOwnConstraint } from './database-resources.ts';
 import { describeDifference, differences } from './differences.ts';
 import { hasEffectOnValues } from './effects.ts';
 import { layoutOf } from './layout.ts';

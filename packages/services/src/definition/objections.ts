@@ -9,7 +9,6 @@ import { comparisonWarnings } from './comparison-warnings.ts';
 import { unsharedData } from './data-mounts.ts';
 import { durationMs } from './effects.ts';
 import { fastFailoverWarnings } from './fast-failover.ts';
-import { serviceOptions } from './options.ts';
 import { preflight, type Surveys } from './preflight.ts';
 import { programKeys } from './programs.ts';
 import { allowingReplicatedFiles } from './replicated-files.ts';
@@ -62,8 +61,6 @@ export function objectionsTo(
   existing?: Existing,
 ): Objections {
   const { name, definition, named } = request;
-  if ([...named].some((key) => key === 'database' || (definition.database && serviceOptions[key].isNested)))
-    throw refused(`to set up or change a database, run: systole ${definition.database} setup`);
   if (clusterOption(before, 'maintenance-mode'))
     throw refused('the cluster is in maintenance mode, and starts nothing; run: systole maintenance off');
   const { volume } = serviceNamed(after, name);

@@ -16,7 +16,7 @@ import {
 import type { Program } from '@systole/diagnostics/findings/programs';
 import { defined, invariant } from '@systole/kernel';
 import { databaseKinds, type DatabaseName } from '../databases/kinds.ts';
-import { nodesOf } from '../databases/layout.ts';
+import { nodesOf } from './database-layout.ts';
 import {
   addressConstraints,
   cloneMeta,
@@ -25,7 +25,7 @@ import {
   serverDefaults,
   serverOperations,
   serverParameters,
-} from '../databases/resources.ts';
+} from './database-resources.ts';
 import type { Defaults } from './defaults.ts';
 import { withNamedMounts } from './named-mounts.ts';
 import { type Part, type Values, valuesOf } from './effects.ts';

@@ -15,7 +15,7 @@ import {
 import { defined, formatDuration, sh } from '@systole/kernel';
 import type { Draft } from '@systole/language/draft/draft';
 import { databaseKinds } from '../databases/kinds.ts';
-import { databaseOf, parametersOf } from '../databases/layout.ts';
+import { databaseOf, parametersOf } from './database-layout.ts';
 import { serviceNamed } from '../parts.ts';
 import { companionOf, guessedDefaults, readOptions, withoutDeclarations } from './adoption.ts';
 import type { Defaults } from './defaults.ts';
@@ -100,10 +100,12 @@ export function store(draft: Draft, definition: Definition, { name, servers }: F
 
 /** What the setup of a database without a stored definition has decided. Any other value counts as a manual edit. */
 function setupOptions(live: Definition, { database: facts }: Facts): Definition {
-  const selectors = live.database && facts && databaseKinds[live.database].selectors?.(facts.found);
+  const { selector, selected } = live.database === undefined ? {} : databaseKinds[live.database];
   const isOfSetup = (key: OptionKey): boolean =>
     ['database', 'ip', 'nic'].includes(key) || serviceOptions[key].requires?.includes('database') === true;
-  return mapOptions((key) => selectors?.[key] ?? (isOfSetup(key) ? live[key] : undefined));
+  return mapOptions((key) =>
+    key === selector ? selected?.(facts?.found ?? {}) : isOfSetup(key) ? live[key] : undefined,
+  );
 }
 
 export function loadService(configuration: Configuration, service: ServiceParts): LoadedService {

@@ -3,10 +3,11 @@
  * nothing, and does not load the policy engine, so the daemon can run it on its main thread.
  */
 import type { Cib } from '@systole/cib';
-import { invariant, SystoleError } from '@systole/kernel';
+import { defined, invariant, SystoleError } from '@systole/kernel';
 import { call } from '@systole/procedures/host';
 import type { Run } from '@systole/procedures/run';
-import { seenIn } from '../definition/concurrent-edit.ts';
+import { type SeenService, seenIn } from '../definition/concurrent-edit.ts';
+import { flagOf, optionKeys, serviceOptions, withOptions } from '../definition/options.ts';
 import { type ServiceCommand, turnKindOf } from '../planning/command.ts';
 import type { Answer, Planned, Refusal, ServicePlan, Work } from '../planning/plan.ts';
 import { ask } from '../planning/planner.ts';
@@ -44,11 +45,23 @@ export function* executeCommand(given: ServiceCommand, options: CommandOptions):
   while (result?.plan.hasMore === true && given.isDryRun !== true) {
     parts.push(result);
     yield* call('remark', result.text);
+    dialog.command = { ...dialog.command, ...defined({ seen: yield* seenAfter(dialog.command, result.plan) }) };
     result = yield* afterParts(parts, executePart(dialog, options));
   }
   const [first] = parts;
   if (first === undefined || result === undefined) return result;
   return { plan: first.plan, facts: { ...first.facts, ...result.facts, changed: true }, text: result.text };
+}
+
+/** The next part expects what this one has changed, but nothing that others have changed meanwhile. */
+function* seenAfter({ name, seen }: ServiceCommand, { differences }: ServicePlan): Execution<SeenService | undefined> {
+  if (seen === undefined) return undefined;
+  const now = seenIn((yield* observe()).cib.configuration, name);
+  if (seen.definition === undefined || now.definition === undefined) return now;
+  const keys = optionKeys.filter(
+    (key) => serviceOptions[key].isRecord && differences.some(({ option }) => option === flagOf(key)),
+  );
+  return { definition: withOptions(seen.definition, now.definition, keys) };
 }
 
 /** The message of a failure speaks only of its own part. */

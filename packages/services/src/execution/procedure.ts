@@ -12,6 +12,8 @@ import {
 import { defined, indented, SystoleError } from '@systole/kernel';
 import { type Progress, progressOf } from '@systole/procedures/driven-record';
 import { call } from '@systole/procedures/host';
+import { databaseNamed } from '../definition/database.ts';
+import { describeServers } from '../definition/database-servers.ts';
 import { describeNewJob } from '../jobs/describe.ts';
 import { serviceNamed } from '../parts.ts';
 import type { Answer, ProcedureWork, Report } from '../planning/plan.ts';
@@ -23,6 +25,7 @@ import { plansOf, type RolloutPlan } from '../steps/rollout-plan.ts';
 import { type Execution, host } from './host.ts';
 import { logOf } from './logs.ts';
 import { observe } from './observe.ts';
+import { awaitStandbys } from './standbys.ts';
 import { describeRelease } from './volume.ts';
 import { type Session, watch } from './watch.ts';
 
@@ -42,6 +45,7 @@ export function* runProcedure({ claim, report }: ProcedureWork, session: Session
   yield* needSuccess(name, progress, report);
   const copies = rollout === undefined ? [] : savedCopies((yield* observe()).cib, rollout);
   for (const text of [...copies, ...remarks]) yield* call('remark', text);
+  if (report.standbys !== undefined) yield* awaitStandbys(name, report.standbys);
   const data = release && (yield* describeRelease(release, run.options.runId));
   try {
     if (touched !== undefined) yield* host('needFulfilled', touched, before);
@@ -66,6 +70,10 @@ function* stateOfService(name: string, state: NonNullable<Report['state']>): Exe
   const { cib, status, present } = yield* observe();
   const summary = summaryOf(serviceNamed(cib.configuration, name), status, present.now);
   const facts = { ...summary };
+  if (state === 'database') {
+    const { resource, definition } = databaseNamed(cib.configuration, name);
+    return { facts, text: describeServers(status, resource, definition) };
+  }
   if (state === 'job') return { facts, text: describeNewJob(name, status) };
   return { facts, text: state === 'service' ? describeService(summary) : '' };
 }

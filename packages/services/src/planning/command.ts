@@ -25,6 +25,8 @@ interface Common {
   readonly directory?: string;
   /** The plan will only be shown, so nothing is stored for it. */
   readonly isDryRun?: boolean;
+  /** The dry run checks a command that follows immediately, so it may start a stopped database server to inspect it. */
+  readonly willApply?: boolean;
   readonly isForced?: boolean;
   /** The author can answer the questions of a plan. */
   readonly mayAsk?: boolean;
@@ -84,7 +86,8 @@ export type ServiceCommand =
 /** The next definition of the service. @throws SystoleError if the command cannot apply to the current one. */
 export function requestOf(command: DefineCommand | SetCommand, loaded: LoadedService | undefined): ServiceRequest {
   const { name, definition } = command;
-  if (loaded === undefined || command.verb === 'add') return newRequest(name, definition);
+  if (command.verb === 'add') return newRequest(name, definition);
+  if (loaded === undefined) return { ...newRequest(name, definition), isWhole: true };
   if (command.verb !== 'set') {
     needNoHarmfulOmission(name, loaded, definition);
     return wholeRequest(name, loaded, definition);
@@ -118,6 +121,7 @@ export function turnKindOf(command: ServiceCommand, configuration: Configuration
       if (service === undefined && command.verb === 'set') return undefined;
       const { storage, named } = requestOf(command, service && loadService(configuration, service));
       if (storage !== undefined) return 'service-replicate';
+      if (service === undefined && command.definition.database !== undefined) return 'service-database';
       if (service === undefined || command.verb === 'add') return 'service-add';
       return named.size === 0 ? undefined : 'service-set';
     }

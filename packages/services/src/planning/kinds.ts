@@ -2,6 +2,7 @@
 import type { Definition } from '../definition/options.ts';
 import type { ServiceRequest } from '../definition/request.ts';
 import { planAdd } from './add.ts';
+import { databases } from './database-kind.ts';
 import type { ServicePlan } from './plan.ts';
 import type { ExistingService, Planner, Planning } from './planner.ts';
 import { planSet } from './set.ts';
@@ -17,6 +18,8 @@ export interface ServiceKind {
 const programs: ServiceKind = { add: planAdd, change: planSet };
 
 /** The other kinds, each with the test that recognizes its definitions. */
-const kinds: readonly (ServiceKind & { readonly has: (definition: Definition) => boolean })[] = [];
+const kinds: readonly (ServiceKind & { readonly has: (definition: Definition) => boolean })[] = [
+  { has: ({ database }) => database !== undefined, ...databases },
+];
 
 export const kindOf = (definition: Definition): ServiceKind => kinds.find(({ has }) => has(definition)) ?? programs;

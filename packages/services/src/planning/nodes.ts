@@ -3,6 +3,7 @@ import type { ServiceSurveyRequest } from '@systole/api';
 import { servicesOfConfiguration } from '@systole/cib';
 import type { Program } from '@systole/diagnostics/findings/programs';
 import { defined } from '@systole/kernel';
+import { nodesOf } from '../definition/database-layout.ts';
 import type { Definition } from '../definition/options.ts';
 import type { SurveyedNode, Surveys } from '../definition/preflight.ts';
 import { ipsOf, isSameIp, isSameProgram, programsOf, targetOf, withPrograms } from '../definition/programs.ts';
@@ -38,8 +39,8 @@ export function* surveyNodes(
   const wanted = programsOf(definition);
   const { volume } = servicesOfConfiguration(configuration).find((one) => one.name === name) ?? {};
   const home = current === undefined ? undefined : definition['data-from'];
-  const canRun = (member: string): boolean =>
-    volume?.copies.some(({ node }) => node === member) ?? (home === undefined || member === home);
+  const holders = definition.database === undefined ? volume?.copies.map(({ node }) => node) : nodesOf(definition);
+  const canRun = (member: string): boolean => holders?.includes(member) ?? (home === undefined || member === home);
   const members = planner.status.nodes.filter((one) => one.kind === 'member' && canRun(one.name));
   planner.progress(`Checking ${members.map((one) => one.name).join(', ')} …`);
   const [unchecked, postponed] = [new Set<string>(), new Set<string>()];

@@ -26,6 +26,7 @@ export function* planCommand(command: ServiceCommand, environment: Environment):
     directory,
     isDryRun,
     isForced,
+    mayStartServers: !isDryRun || command.willApply === true,
     mayAsk: mayAsk && !isDryRun && !isForced,
     remark: (text) => void messages.push({ text }),
     progress: (text) => void messages.push({ text, isProgress: true }),

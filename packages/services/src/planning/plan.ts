@@ -25,7 +25,9 @@ export interface Report extends Answer {
   /** The resources whose dependents are verified afterwards. */
   readonly touched?: readonly string[];
   /** Adds the state of the service to the facts, and where it runs or when it is due to the text, unless this is `facts`. */
-  readonly state?: 'service' | 'job' | 'facts';
+  readonly state?: 'service' | 'job' | 'database' | 'facts';
+  /** The new standbys of a database, for which the command waits. With `wereProbed`, their earlier results are discarded. */
+  readonly standbys?: { readonly nodes: readonly string[]; readonly wereProbed?: boolean };
   /** The last lines of the text. */
   readonly closing?: string;
   readonly remarks?: readonly string[];

@@ -33,6 +33,8 @@ export interface Planner extends Environment {
   readonly isDryRun: boolean;
   readonly isForced: boolean;
   readonly mayAsk: boolean;
+  /** An inspection may start a stopped server for a moment. */
+  readonly mayStartServers: boolean;
   /** Adds a line that begins with `warning:` or `note:`. The author also gets it with a refusal. */
   readonly remark: (text: string) => void;
   readonly progress: (text: string) => void;

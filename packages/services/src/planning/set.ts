@@ -62,7 +62,7 @@ export function* planSet(
 }
 
 /** A volume cannot shrink again, and its protection is changed without a turn, so these are no steps of the procedure. All are checked first. */
-function inSequence(name: string, parts: readonly ServicePlan[]): ServicePlan {
+export function inSequence(name: string, parts: readonly ServicePlan[]): ServicePlan {
   const [first, second] = parts.filter(({ work }) => work !== undefined);
   const facts = Object.fromEntries(parts.flatMap(({ preview }) => Object.entries(preview.facts)));
   return {

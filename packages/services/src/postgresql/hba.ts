@@ -204,6 +204,13 @@ export function admitsClients(text: string, user: string): boolean {
 export const trustingRules = (text: string): readonly string[] =>
   networkRules(text).flatMap(({ method, line }) => (method === 'trust' ? line.trim().replaceAll(/\s+/g, ' ') : []));
 
+/** What `networkAccess` gives for a new standby, once it has the rules that the setup has added to the primary's file. */
+export function standbyAccess(own: string, primary: string): string {
+  return networkAccess(
+    standbyRules(own, primary, { includesSelf: () => false, user: undefined, superuser: '', isTlsRequired: false }),
+  );
+}
+
 /** The rules in a form in which two files can be compared. */
 export const networkAccess = (text: string): string =>
   JSON.stringify(networkRules(text).map(({ index: _index, line: _line, ...rule }) => rule));

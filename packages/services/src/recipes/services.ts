@@ -1,4 +1,5 @@
 /** Recipes for specific services. `npm run docs` generates the examples of the same names from them. */
+import { oldestPostgresql } from '../databases/kinds.ts';
 import { address, addressOptions } from './address.ts';
 import { diskSpaceCheck, healthCheck, type Parameter, type Recipe } from './recipe.ts';
 
@@ -34,10 +35,7 @@ const primaryAddressLines = `${addressLines} \\
 
 const fileSystemOperations = 'op monitor interval=20s timeout=40s op start timeout=60s op stop timeout=60s';
 
-/** Older servers do not tell a client whether they are the primary, which automatic rejoin relies on. */
-export const oldestPostgresql = 14;
-
-export const postgresqlRecipe: Recipe = {
+const postgresqlRecipe: Recipe = {
   name: 'postgresql',
   summary: "Debian's PostgreSQL with synchronous replication between two or more nodes",
   details:

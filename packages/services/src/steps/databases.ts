@@ -1,97 +1,128 @@
-/** The steps of `redis setup` and `mariadb setup`. */
-import type { Change } from '@systole/cib';
+/** The steps that add a database, or change its nodes or its replication. The agents copy the data afterwards. */
+import { type Change, type Cib, copyKeepersOf, copyRecordOf, withCopyRecord, withFirstCopy } from '@systole/cib';
 import type { Draft } from '@systole/language/draft/draft';
-import { withValue } from '@systole/language/model/values';
-import type { DatabaseKind, DatabaseTaskInputs, ServerHandover } from '@systole/procedures/database-task';
-import { applying, type Step, stopAndRemove } from '@systole/procedures/driven-steps';
+import type { ServerHandover } from '@systole/procedures/database-task';
+import { announced, applying, type Step, stopAndRemove } from '@systole/procedures/driven-steps';
+import type { Task } from '@systole/procedures/task';
+import { type CopyRecord, emptyCopyRecord, lastPrimaryOf, withCopyState, withRejoin } from '@systole/ra/copy-record';
 import { isServing } from './serving.ts';
+import { removeService } from './steps.ts';
 
-interface OnNode<Input> {
+/** Takes the stand-alone server of one node away from systemd. */
+export interface Handover {
   readonly node: string;
-  readonly input: Input;
+  readonly tasks: readonly { readonly text: string; readonly task: Task }[];
+  /** Undoes all of them. */
+  readonly restore: Task;
+  /** Its agent replaces the data only on request. */
+  readonly needsRejoin?: boolean;
 }
 
 interface Creation {
-  readonly primary: OnNode<ServerHandover>;
-  readonly address: string;
   /** Creates the resources, and allows them only on the primary. */
   readonly change: Change;
-  /** The cluster properties that it or the agent adds. */
+  readonly tops: readonly string[];
+  readonly ids: readonly string[];
+  readonly addresses: readonly string[];
+  /** The cluster properties that it adds. */
   readonly properties: readonly string[];
+  /** `former` is the record of an earlier database with the same name. Absent if `change` declares the first copy itself. */
+  readonly record?: { readonly former: CopyRecord };
 }
 
-export interface DatabaseSetup {
-  readonly kind: DatabaseKind;
+export interface DatabaseChange {
   readonly name: string;
+  /** The ID of the primitive. */
+  readonly resource: string;
+  readonly primary: string;
   readonly creation?: Creation;
-  /** The servers that the cluster already runs. The primary comes first. */
-  readonly repairs: readonly OnNode<DatabaseTaskInputs['database-repair']>[];
-  readonly standbys: readonly OnNode<ServerHandover>[];
-  /** Sets the nodes and the parameters. */
+  readonly handovers: readonly Handover[];
+  /** The standbys that join or leave an existing database. */
+  readonly members?: { readonly added: readonly string[]; readonly removed: readonly string[] };
+  /** Gives the database its definition. */
   readonly change: Change;
 }
 
 /** Saving, or loading, a large data set. */
 const serverTimeoutMs = 600_000;
 
-const handOver = ({ node, input }: OnNode<ServerHandover>): Step => ({
-  text: `preparing and stopping the stand-alone server on ${node}`,
+export const coreHandover = (node: string, input: ServerHandover): Handover => ({
   node,
-  task: { name: 'database-hand-over', input },
-  timeoutMs: serverTimeoutMs,
-  undo: [
-    {
-      text: `restoring the stand-alone server on ${node}`,
-      node,
-      task: { name: 'database-restore', input },
-      timeoutMs: serverTimeoutMs,
-    },
+  tasks: [
+    { text: `preparing and stopping the stand-alone server on ${node}`, task: { name: 'database-hand-over', input } },
   ],
+  restore: { name: 'database-restore', input },
 });
 
-function removeDatabase(draft: Draft, name: string, { primary, address, properties }: Creation): void {
-  const { resource } = primary.input;
-  draft.remove([name, resource, address].filter((id) => draft.find(id) !== undefined));
+export function handoverSteps({ node, tasks, restore }: Handover): readonly Step[] {
+  const limits = { node, timeoutMs: serverTimeoutMs };
+  const undo = [{ text: 'restoring the stand-alone server', task: restore, ...limits }];
+  return tasks.map((one, index) => announced({ ...one, ...limits, ...(index === 0 && { undo }) }));
+}
+
+function removeDatabase(draft: Draft, { ids, properties }: Creation): void {
+  removeService(draft, ids);
   for (const item of draft.items) {
-    if (item.kind === 'node') draft.update(withValue(item, 'attributes', `${resource}-data-status`, undefined));
     if (item.kind !== 'options') continue;
-    const pairs = item.value.pairs.filter((pair) => !properties.includes(pair.name ?? ''));
+    const pairs = item.value.pairs.filter(({ name = '' }) => !properties.includes(name));
     if (pairs.length === item.value.pairs.length) continue;
     if (pairs.length === 0) draft.remove([item.id]);
     else draft.update({ ...item, value: { ...item.value, pairs } });
   }
 }
 
-function creationSteps(name: string, creation: Creation): readonly Step[] {
-  const { primary, address, change } = creation;
+export function creationSteps(
+  { resource, primary, handovers }: Pick<DatabaseChange, 'resource' | 'primary' | 'handovers'>,
+  creation: Creation,
+): readonly Step[] {
+  const { change, tops, addresses, record } = creation;
+  const standbys = handovers.flatMap(({ node }) => (node === primary ? [] : node));
+  const removal = stopAndRemove({
+    resources: tops,
+    primitives: [resource, ...addresses],
+    remove: (draft) => removeDatabase(draft, creation),
+  });
+  const restore = (cib: Cib): Cib => withCopyRecord(cib, resource, record?.former ?? emptyCopyRecord);
   return [
-    handOver(primary),
+    ...handovers.filter(({ node }) => node === primary).flatMap(handoverSteps),
     {
       text: 'creating the resources',
-      edit: applying(change),
-      undo: stopAndRemove({
-        resources: [name, address],
-        primitives: [primary.input.resource, address],
-        remove: (draft) => removeDatabase(draft, name, creation),
-      }),
+      edit: (cib) =>
+        record ? withFirstCopy(applying(change)(cib), resource, primary, standbys) : applying(change)(cib),
+      undo: [...removal, { text: 'restoring the record of current copies', edit: restore }],
     },
     {
       text: 'waiting for the cluster to start the primary',
-      until: (situation, procedure) =>
-        isServing(situation, procedure, { server: primary.input, address }, primary.node),
+      isAnnounced: true,
+      until: (situation, procedure) => isServing(situation, procedure, { resource, addresses }, primary),
       timeoutMs: serverTimeoutMs,
     },
   ];
 }
 
-/** The copies can take hours, so they are left to the agent, and do not hold up other procedures. */
-export const databaseSteps = ({ name, creation, repairs, standbys, change }: DatabaseSetup): readonly Step[] => [
-  ...(creation === undefined ? [] : creationSteps(name, creation)),
-  ...repairs.map(({ node, input }): Step => ({
-    text: `updating the server on ${node}`,
-    node,
-    task: { name: 'database-repair', input },
-  })),
-  ...standbys.map(handOver),
-  { text: `updating the nodes and the settings of ${name}`, edit: applying(change) },
-];
+/** A node that joins or leaves is not current, whatever it once was. An election finds that out by itself. */
+function withMembers(cib: Cib, { resource, primary, handovers, members }: DatabaseChange): Cib {
+  const record = copyRecordOf(cib, resource);
+  const { added = [], removed = [] } = members ?? {};
+  if (removed.length > 0 && (lastPrimaryOf(record) ?? primary) !== primary)
+    throw new Error(`${primary} is no longer the primary, so no standby was removed; see "systole status"`);
+  const rejoining = handovers.flatMap(({ node, needsRejoin }) => (needsRejoin === true ? node : []));
+  const moved = [...added, ...removed].filter((node) => record.copies[node] !== 'held');
+  if (copyKeepersOf(cib.configuration).get(resource) !== 'assignment' || moved.length + rejoining.length === 0)
+    return cib;
+  const outdated = moved.reduce((before, node) => withCopyState(before, node, 'outdated'), record);
+  return withCopyRecord(cib, resource, rejoining.reduce(withRejoin, outdated));
+}
+
+/** The standbys are admitted together and last, because their servers cannot be restored once a copy has begun. */
+export function databaseSteps(input: DatabaseChange): readonly Step[] {
+  const { name, primary, creation, handovers, change } = input;
+  return [
+    ...(creation === undefined ? [] : creationSteps(input, creation)),
+    ...handovers.filter(({ node }) => node !== primary).flatMap(handoverSteps),
+    {
+      text: `updating the nodes and the settings of ${name}`,
+      edit: (cib) => withMembers(applying(change)(cib), input),
+    },
+  ];
+}

@@ -1,20 +1,15 @@
 /** The kinds of driven procedures. Stored positions refer to these steps, so a released kind must keep them. */
 import type { Step } from '@systole/procedures/driven-steps';
 import type { Kinds } from '@systole/procedures/driven/advance';
-import { type DatabaseSetup, databaseSteps } from './databases.ts';
+import { type DatabaseChange, databaseSteps } from './databases.ts';
+import { formerSetupSteps } from './former-setups.ts';
 import {
   conversionSteps,
   encryptionSteps,
-  type NewPrimary,
-  type NewStandby,
   type PairConversion,
   type PairEncryption,
-  type PairRepair,
   type PasswordRotation,
-  primarySteps,
-  repairSteps,
   rotationSteps,
-  standbySteps,
 } from './postgresql.ts';
 import type { RolloutPlan } from './rollout-plan.ts';
 import { withRollout } from './rollout.ts';
@@ -45,20 +40,14 @@ function ownStepsOf(kind: string, input: unknown, holder: string): readonly Step
     case 'service-publish':
     case 'service-release':
       return (input as WithRollout).rollout && [];
-    case 'postgresql-primary':
-      return primarySteps(input as NewPrimary, holder);
-    case 'postgresql-standby':
-      return standbySteps(input as NewStandby, holder);
-    case 'postgresql-repair':
-      return repairSteps(input as PairRepair);
     case 'postgresql-convert':
       return conversionSteps(input as PairConversion);
     case 'postgresql-encrypt':
       return encryptionSteps(input as PairEncryption);
     case 'postgresql-password':
       return rotationSteps(input as PasswordRotation);
-    case 'database-setup':
-      return databaseSteps(input as DatabaseSetup);
+    case 'service-database':
+      return databaseSteps(input as DatabaseChange);
     case 'service-add':
       return additionSteps(input as ServiceAddition);
     case 'service-set':
@@ -73,7 +62,7 @@ function ownStepsOf(kind: string, input: unknown, holder: string): readonly Step
     case 'service-replace-copy':
       return replacementSteps(input as CopyReplacement);
     default:
-      return undefined;
+      return formerSetupSteps(kind, input, holder);
   }
 }
 
@@ -96,6 +85,10 @@ const subjectOf: Kinds['subjectOf'] = (kind, input) => {
     case 'service-replicate': {
       const { volume, existing } = input as VolumeSetup;
       return { verb: existing === undefined ? 'add' : 'set', service: volume.name };
+    }
+    case 'service-database': {
+      const { name, creation } = input as DatabaseChange;
+      return { verb: creation === undefined ? 'set' : 'add', service: name };
     }
     case 'service-replace-copy':
       return { verb: 'replace-disk', service: (input as CopyReplacement).volume.name };

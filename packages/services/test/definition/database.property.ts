@@ -12,7 +12,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { configured } from '../../../cli/test/support.ts';
 import { type DatabaseName, databaseNames, hasOption, postgresqlPaths } from '../../src/databases/kinds.ts';
-import { parametersOf } from '../../src/databases/layout.ts';
+import { parametersOf } from '../../src/definition/database-layout.ts';
 import { withNewService } from '../../src/definition/apply.ts';
 import { stagesOf } from '../../src/definition/change-plan.ts';
 import { manualEdits } from '../../src/definition/manual-edits.ts';

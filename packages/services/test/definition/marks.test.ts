@@ -13,12 +13,10 @@ import {
   type Volume,
   withPurpose,
 } from '@systole/cib';
-import { Draft } from '@systole/language/draft/draft';
 import { setRole } from '@systole/language/edits/resource-meta';
 import { printConfiguration } from '@systole/language/session';
 import { reportRolls } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
-import { withNewPair } from '../../../cli/src/commands/postgresql/resources.ts';
 import { configured } from '../../../cli/test/support.ts';
 import { running } from '../../../pe/test/support/running.ts';
 import { isDefinedAs } from '../../src/definition/addition.ts';
@@ -98,7 +96,9 @@ describe('the marks of a service', () => {
   });
 
   test('are written for a PostgreSQL pair', () => {
-    const pair = withNewPair(new Draft(configured('node n1\nnode n2')), ['n1', 'n2'], { ip: '10.0.0.9' }, []).finish();
+    const pair = added(
+      service('database --database postgresql --data-from n1 --standby n2 --ip 10.0.0.9'),
+    ).configuration;
     const tied = configured('primitive p Dummy\nclone c p\ncolocation near 10: address c', pair);
     expect(members(tied)).toEqual({ database: 'database address', c: 'c' });
   });

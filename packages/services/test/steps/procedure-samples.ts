@@ -4,7 +4,8 @@ import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { cluster, edited, fence, present, volume as statements } from '../../../status/test/resilience-support.ts';
 import { planRoll } from '../../src/steps/begin-deploy.ts';
-import type { NewPrimary, NewStandby, PasswordRotation } from '../../src/steps/postgresql.ts';
+import type { DatabaseChange } from '../../src/steps/databases.ts';
+import { type PasswordRotation, primaryHandover, standbyHandover } from '../../src/steps/postgresql.ts';
 import type { ServiceAddition, ServiceChange, ServiceRemoval } from '../../src/steps/steps.ts';
 import type { CopyReplacement } from '../../src/steps/volume-replacement.ts';
 import type { VolumeSetup } from '../../src/steps/volume-setup.ts';
@@ -121,15 +122,23 @@ const pair = [
   'primitive db-ip Dummy',
   'location db-home db-ip 100: n1',
 ];
-const primary: NewPrimary = {
-  server: { ...member, before, rules: [], hasRole: false },
-  clone: 'store',
-  address: 'db-ip',
-  change: changeOf(empty, ...pair),
-  properties: [],
-  attributes: {},
+const database: DatabaseChange = {
+  name: 'store',
+  resource: 'db',
+  primary: 'n1',
+  creation: {
+    change: changeOf(empty, ...pair),
+    tops: ['store', 'db-ip'],
+    ids: ['store', 'db', 'db-ip'],
+    addresses: ['db-ip'],
+    properties: [],
+  },
+  handovers: [
+    primaryHandover('n1', { ...member, before, rules: [], hasRole: false }),
+    standbyHandover('n2', { ...member, before, startedAt: 0 }),
+  ],
+  change: { ...changeOf(empty), edits: [] },
 };
-const standby: NewStandby = { server: { ...member, before, startedAt: 0 }, change: changeOf(empty, ...pair) };
 const rotation: PasswordRotation = { ...member, primary: 'n1', hasStandby: true };
 
 export const samples: readonly Sample[] = [
@@ -144,19 +153,8 @@ export const samples: readonly Sample[] = [
   },
   { kind: 'service-replicate', cib: plain, input: setup },
   { kind: 'service-replace-copy', cib: replicated, input: replacement },
-  { kind: 'postgresql-primary', cib: empty, input: primary },
-  {
-    kind: 'postgresql-primary',
-    cib: empty,
-    input: { ...primary, standby: { ...standby, node: 'n2', change: { edits: [] } } },
-  },
-  {
-    kind: 'postgresql-repair',
-    cib: withAgents(pair),
-    input: { servers: [{ node: 'n1', input: member }], restarts: 'store' },
-  },
+  { kind: 'service-database', cib: empty, input: database },
   { kind: 'postgresql-convert', cib: empty, input: { ...rotation, change: changeOf(empty, ...pair) } },
-  { kind: 'postgresql-standby', cib: empty, input: standby },
   { kind: 'postgresql-password', cib: empty, input: rotation },
   { kind: 'postgresql-encrypt', cib: withAgents(pair), input: { ...rotation, before: null } },
 ];

@@ -7,7 +7,8 @@ import { editByLines } from '@systole/language/edits/line';
 import { cancel } from '@systole/procedures/cancel';
 import { drive } from '@systole/procedures/driven-command';
 import type { Task } from '@systole/procedures/task';
-import type { NewPrimary } from '@systole/services/steps/postgresql';
+import type { DatabaseChange } from '@systole/services/steps/databases';
+import { primaryHandover } from '@systole/services/steps/postgresql';
 import type { DatabaseSetupCommand } from '../plan/operator-command.ts';
 import { type Procedure, runProcedure, sleep } from '../world/daemons/procedure.ts';
 import type { Machine } from '../world/machines/machine.ts';
@@ -53,15 +54,23 @@ export class DatabaseSetups {
       hasListenFile: false,
       hasAgentState: false,
     };
-    const input: NewPrimary = {
-      server: { resource: 'db-p', parameters: {}, peer: '', before, rules: [], hasRole: false },
-      clone: 'db',
-      address: 'address',
-      change: diff(cib, { ...cib, configuration }),
-      properties: [],
-      attributes: {},
+    const after = { ...cib, configuration };
+    const server = { resource: 'db-p', parameters: {}, peer: '', before, rules: [], hasRole: false };
+    const input: DatabaseChange = {
+      name: 'db',
+      resource: 'db-p',
+      primary: machine.name,
+      creation: {
+        change: diff(cib, after),
+        tops: ['db', 'address'],
+        ids: ['db', 'db-p', 'address'],
+        addresses: ['address'],
+        properties: [],
+      },
+      handovers: [primaryHandover(machine.name, server)],
+      change: diff(after, after),
     };
-    const claim = { kind: 'postgresql-primary', node: machine.name, command: TEXT };
+    const claim = { kind: 'service-database', node: machine.name, command: TEXT };
     runProcedure(terminal.command(TEXT, (run) => drive(run, claim, input), { killedAfter }));
     if (cancelledAfterMs !== undefined) events.after(cancelledAfterMs, () => this.#cancel((node % names.length) + 1));
   }

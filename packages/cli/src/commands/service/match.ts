@@ -1,7 +1,7 @@
 /** Makes a service match a whole definition, as a file has it. */
-import { defined, invariant } from '@systole/kernel';
-import type { SeenService } from '@systole/services/definition/concurrent-edit';
+import { invariant } from '@systole/kernel';
 import type { Definition } from '@systole/services/definition/options';
+import type { DefineCommand } from '@systole/services/planning/command';
 import type { ServicePlan } from '@systole/services/planning/plan';
 import type { Context } from '../../shell/context.ts';
 import { executeService } from './command.ts';
@@ -18,9 +18,9 @@ export async function matchDefinition(
   name: string,
   definition: Definition,
   commandLine: string,
-  seen?: SeenService,
+  how: Pick<DefineCommand, 'seen' | 'willApply'> = {},
 ): Promise<Match> {
-  const command = { verb: 'match', name, definition, commandLine, mayAsk: false, ...defined({ seen }) } as const;
+  const command = { verb: 'match', name, definition, commandLine, mayAsk: false, ...how } as const;
   const result = await executeService(context, command);
   invariant(result !== undefined, 'only a question can be declined');
   return { action: result.plan.action, differences: result.plan.differences, text: result.text };

@@ -34,24 +34,32 @@ type Values = Readonly<Record<string, boolean | string | readonly string[] | und
 /** @throws UsageError */
 export function readNewService(args: readonly string[]): DefineCommand {
   const { values, positionals } = readCommandOptions(args, addOptions, { allowPositionals: true });
-  const name = nameIn(positionals, 'service add', example);
+  return newService(nameIn(positionals, 'service add', example), optionsIn(values, args), commandLine('add', args));
+}
+
+/** @throws UsageError */
+export function newService(name: string, options: Definition, line: string): DefineCommand {
   const problem = nameProblem(name);
   if (problem !== undefined) throw new UsageError(problem);
-  const definition = valid(parseDefinition(optionsIn(values, args), source));
+  const definition = valid(parseDefinition(options, source));
   try {
     newRequest(name, definition);
   } catch (error) {
     throw error instanceof SystoleError && error.code === 'invalid' ? new UsageError(error.message) : error;
   }
-  return { verb: 'add', name, definition, commandLine: commandLine('add', args) };
+  return { verb: 'add', name, definition, commandLine: line };
 }
+
+/** @throws UsageError */
+export const readOptions = (values: Values, args: readonly string[]): Definition =>
+  valid(parseOptions(optionsIn(values, args), source));
 
 /** @throws UsageError */
 export function readChange(args: readonly string[]): SetCommand {
   const { values, positionals } = readCommandOptions(args, setOptions, { allowPositionals: true });
   const name = nameIn(positionals, 'service set', setExample);
   if (Object.keys(values).length === 0) throw new UsageError('service set: specify the settings to change', setExample);
-  const given = valid(parseOptions(optionsIn(values, args), source));
+  const given = readOptions(values, args);
   const removals = (values.unset ?? []).map((word) => removalOf(word, given));
   return {
     verb: 'set',

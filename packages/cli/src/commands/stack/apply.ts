@@ -1,5 +1,4 @@
 /** `systole apply` and `diff` for a stack file: checks every service, and then changes them in the order of their dependencies. */
-import type { Configuration } from '@systole/cib';
 import { indented, sh, SystoleError } from '@systole/kernel';
 import { sharedPaths } from '@systole/services/versions/file-tree';
 import { liveCib } from '../../shell/change.ts';
@@ -28,14 +27,13 @@ interface Row extends Outcome {
 
 interface Preview extends Plan {
   readonly rows: readonly Row[];
-  readonly configuration: Configuration;
 }
 
 const commandOf = ({ file }: StackFile): string => sh`apply ${file}`;
 
 /** The inspections and procedures of databases and volumes need the whole cluster. */
 const isExclusive = ({ entry, running }: Step): boolean =>
-  (entry?.database ?? entry?.definition.data ?? running?.parts.volume) !== undefined;
+  (entry?.definition.database ?? entry?.definition.data ?? running?.parts.volume) !== undefined;
 
 /** The rollback of one service would remove the files that another one is installing. */
 const sharesFiles = ({ name, entry }: Step, steps: readonly Step[]): boolean =>
@@ -81,9 +79,7 @@ async function preview(context: Context, stack: StackFile, willApply: boolean): 
     // The step repeats its warnings when it is applied.
     const mode = { isDryRun: true, shows: willApply ? 'nothing' : 'remarks' } as const;
     rows[index] = await attempt({ name, action: running === undefined ? 'added' : 'changed', differences: [] }, () =>
-      asService(context, name, mode, (own) =>
-        previewStep(own, step, { command: commandOf(stack), mayInspect: willApply }),
-      ),
+      asService(context, name, mode, (own) => previewStep(own, step, { command: commandOf(stack), willApply })),
     );
     return true;
   };
@@ -97,7 +93,7 @@ async function preview(context: Context, stack: StackFile, willApply: boolean): 
   );
   const errors = describeErrors(rows);
   if (errors.length > 0) throw failure(`the file cannot be applied; nothing was changed:${indented(errors)}`, rows);
-  return { ...plan, rows, configuration };
+  return { ...plan, rows };
 }
 
 function describeRow({ name, action, differences }: Row): string {
@@ -141,7 +137,7 @@ async function isConfirmed(context: Context, found: Preview, mayRemove: boolean)
 async function applyRows(
   context: Context,
   stack: StackFile,
-  { steps, rows: planned, configuration }: Preview,
+  { steps, rows: planned }: Preview,
 ): Promise<readonly Row[]> {
   const rows = new Map<string, Row>(
     planned.map((row) => [row.name, isChange(row) ? { ...row, result: 'skipped' } : row]),
@@ -151,7 +147,7 @@ async function applyRows(
     const row = rows.get(step.name);
     if (row === undefined || !isChange(row)) return true;
     const done = await attempt({ ...row, result: 'applied' }, () =>
-      asService(context, step.name, mode, (own) => applyStep(own, step, commandOf(stack), configuration)),
+      asService(context, step.name, mode, (own) => applyStep(own, step, commandOf(stack))),
     );
     rows.set(step.name, done);
     return done.result === 'applied';

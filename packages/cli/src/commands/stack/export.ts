@@ -1,14 +1,18 @@
 /** `systole export`: prints the cluster's services as a stack file, and warns about what that cannot express. */
 import { type Configuration, hidden } from '@systole/cib';
+import { clusterMembers, nodesOf } from '@systole/services/definition/database-layout';
 import { differingKeys, withoutSecrets } from '@systole/services/definition/differences';
-import { type Definition, keysOf, serviceOptions } from '@systole/services/definition/options';
+import { type Definition, keysOf, mapOptions, serviceOptions, withOptions } from '@systole/services/definition/options';
 import { layoutOf, metaOf } from '@systole/services/definition/layout';
 import { manualEdits } from '@systole/services/definition/manual-edits';
 import { loadService } from '@systole/services/definition/stored';
+import { databaseNamed } from '@systole/services/definition/database';
+import { setupOf } from '@systole/services/planning/database-setups';
 import { Document, isScalar, visit } from 'yaml';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
-import { databaseKinds } from './databases.ts';
+import { execute } from '../../shell/procedure.ts';
+import { nested } from './database-entry.ts';
 import { dataOptions, definitionToRebuild, lacksDataOption, type RunningService, runningServices } from './running.ts';
 import { installedSchema } from './schema.ts';
 
@@ -20,7 +24,7 @@ interface Exported {
 }
 
 /** Writes a single address without its list. */
-const compact = (definition: Definition): object =>
+const compact = (definition: Definition): Readonly<Record<string, unknown>> =>
   Object.fromEntries(
     keysOf(definition).map((key) => {
       const value = definition[key];
@@ -35,26 +39,34 @@ const omitting = (name: string, omissions: readonly string[]): readonly string[]
 const isStoppedOnRequest = (configuration: Configuration, { parts }: RunningService): boolean =>
   metaOf(layoutOf(configuration, parts).top, 'target-role')?.toLowerCase() === 'stopped';
 
+/** A database on all members does not name them, so that its entry also fits machines with other names. */
+async function databaseToRebuild(context: Context, configuration: Configuration, name: string) {
+  const database = databaseNamed(configuration, name);
+  const { unstated } = setupOf(database.kind);
+  const found = unstated && (await execute(context, unstated({ random: () => crypto.randomUUID() }, database)));
+  const isEverywhere = clusterMembers(configuration).join() === nodesOf(database.definition).toSorted().join();
+  const definition = mapOptions((key) => database.definition[key] ?? found?.options[key]);
+  return {
+    definition: withOptions(definition, {}, isEverywhere ? ['data-from', 'standby'] : []),
+    omissions: found?.omissions ?? [],
+  };
+}
+
 async function exportService(
   context: Context,
   configuration: Configuration,
   service: RunningService,
 ): Promise<Exported> {
-  const { name, definition, database = '' } = service;
+  const { name, definition } = service;
   const leftOut = (reason: string): Exported => ({
     name,
     entry: undefined,
     warnings: [`${name} is not in the file: ${reason}`],
   });
-  const kind = databaseKinds[database];
-  if (kind !== undefined) {
-    const { values, omissions } = await kind.export(context, configuration, name);
-    if (values === undefined) return leftOut(omissions.join('; '));
-    const { ip, nic, ...setup } = values;
-    return { name, entry: { [database]: setup, ip, nic }, warnings: omitting(name, omissions) };
-  }
   if (!service.isExpressible)
     return leftOut('it runs no unit, command or Compose project; save it with "systole configure save"');
+  if (definition.database !== undefined && definition.ip === undefined) return leftOut('it has no floating IP address');
+  const database = definition.database && (await databaseToRebuild(context, configuration, name));
   const masked = withoutSecrets(definition);
   const places = differingKeys(definition, masked).flatMap((key) =>
     key === 'env' ? Object.keys(masked.env ?? {}).filter((one) => masked.env?.[one] !== definition.env?.[one]) : key,
@@ -73,15 +85,15 @@ async function exportService(
       : [
           `the settings of its hand-written resources that no option expresses; save them with "systole configure save"`,
         ];
-  const entry = withoutSecrets(definitionToRebuild(service));
+  const entry = withoutSecrets(database?.definition ?? definitionToRebuild(service));
   const data = lacksDataOption(entry)
     ? [`${name}: its data location is not declared. Before you apply the file to another cluster, add ${dataOptions}`]
     : [];
   const stopped = isStoppedOnRequest(configuration, service) ? ['that it is stopped on request'] : [];
   return {
     name,
-    entry: compact(entry),
-    warnings: [...secrets, ...data, ...omitting(name, [...stopped, ...omissions])],
+    entry: nested(compact(entry)),
+    warnings: [...secrets, ...data, ...omitting(name, [...stopped, ...omissions, ...(database?.omissions ?? [])])],
   };
 }
 

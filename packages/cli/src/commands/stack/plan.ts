@@ -40,18 +40,19 @@ function checkEntries(
 ): void {
   const names = [...entries.map(({ name }) => name), ...preserved];
   const problems = entries.flatMap((entry) => {
-    const { name, definition, database } = entry;
+    const { name, definition } = entry;
     const { needs = [] } = definition;
     const path = ['services', name];
     const existing = running.find((one) => one.name === name);
-    const isOtherKind = existing !== undefined && (!existing.isExpressible || existing.database !== database?.key);
+    const isOtherKind =
+      existing !== undefined && (!existing.isExpressible || existing.definition.database !== definition.database);
     return [
       ...handovers(
         entry,
         entries,
         running.filter((one) => !preserved.includes(one.name)),
       ).map((text) => source.problem(path, text)),
-      ...(existing === undefined && database === undefined && lacksDataOption(definition)
+      ...(existing === undefined && lacksDataOption(definition)
         ? [source.problem(path, `${name}: specify where it keeps its data: add ${dataOptions}`)]
         : []),
       ...(isOtherKind

@@ -4,7 +4,6 @@ import { declaredStorage } from '@systole/services/definition/effects';
 import type { Definition } from '@systole/services/definition/options';
 import { programsOf } from '@systole/services/definition/programs';
 import { definitionOf } from '@systole/services/definition/stored';
-import { databaseKindOf } from './databases.ts';
 
 export interface RunningService {
   readonly name: string;
@@ -13,8 +12,6 @@ export interface RunningService {
   readonly definition: Definition;
   /** The node to which its local data binds it, whether that data was declared or found. */
   readonly dataNode: string | undefined;
-  /** The key of its kind. */
-  readonly database: string | undefined;
   /** An entry can describe it. */
   readonly isExpressible: boolean;
   /** A command has created or adopted all of it, so a file that omits it asks for its removal. */
@@ -24,14 +21,13 @@ export interface RunningService {
 export const runningServices = (configuration: Configuration): readonly RunningService[] =>
   servicesOfConfiguration(configuration).map((parts) => {
     const { name, isMarked, servers } = parts;
-    const [definition, database] = [definitionOf(configuration, name), databaseKindOf(configuration, name)];
-    const programs = database === undefined ? programsOf(definition).length : 1;
+    const definition = definitionOf(configuration, name);
+    const programs = definition.database === undefined ? programsOf(definition).length : 1;
     return {
       name,
       parts,
       definition,
       dataNode: dataNodeOf(configuration, name),
-      database,
       isExpressible: programs > 0,
       isManaged: isMarked && programs > 0 && programs >= servers.length,
     };
@@ -39,7 +35,8 @@ export const runningServices = (configuration: Configuration): readonly RunningS
 
 /** Whether a new service with this definition would be refused until it specifies where it keeps its data. */
 export const lacksDataOption = (definition: Definition): boolean =>
-  definition.stateless !== true && definition.data === undefined && declaredStorage(definition) === undefined;
+  (definition.stateless ?? definition.data ?? definition.database) === undefined &&
+  declaredStorage(definition) === undefined;
 
 export const dataOptions = '"no-data: true", "local-data: true", "shared-data: true", or "data" with "disk"';
 

@@ -1,33 +1,34 @@
 /** The JSON Schema of a stack file, for editors. `npm run docs` writes it to the manual, which the packages install. */
+import { databaseKinds, type DatabaseName, databaseNames, hasOption } from '@systole/services/databases/kinds';
+import { fits, optionKeys, serviceOptions } from '@systole/services/definition/options';
 import { definitionSchema } from '@systole/services/definition/schema';
 import { serviceNamePattern } from '@systole/services/definition/validation';
-import { addressKeys, type DatabaseKind, databaseKinds, setupKeys } from './databases.ts';
+import { nestedKeys } from './database-entry.ts';
 
 export const installedSchema = '/usr/share/doc/systole/docs/reference/stack.schema.json';
 
-const text = { type: 'string' };
-const types = { flag: { type: 'boolean' }, text, list: { anyOf: [text, { type: 'array', items: text }] } };
-
-const setupSchema = (kind: DatabaseKind): object => ({
-  description: kind.summary,
+const databaseSchema = (kind: DatabaseName): object => ({
+  description: `A ${databaseKinds[kind].title} primary with standbys.`,
   type: ['object', 'null'],
-  properties: Object.fromEntries(
-    setupKeys(kind).map(({ key, type, help }) => [key, { description: help, ...types[type] }]),
-  ),
+  properties: {
+    ...Object.fromEntries(nestedKeys(kind).map((key) => [key, definitionSchema.properties[key]])),
+    ...(hasOption(kind, 'tls') && { 'no-tls': { description: 'The opposite of tls.', type: 'boolean' } }),
+  },
   additionalProperties: false,
 });
 
-const kinds = Object.entries(databaseKinds);
+const keysBeside = (database: DatabaseName): readonly string[] =>
+  optionKeys.filter((key) => key !== 'database' && serviceOptions[key].isNested !== true && fits({ database }, key));
 
 /** One object for all entries, because editors explain its errors better than those of alternatives. */
 const entrySchema = {
   ...definitionSchema,
   properties: {
     ...definitionSchema.properties,
-    ...Object.fromEntries(kinds.map(([key, kind]) => [key, setupSchema(kind)])),
+    ...Object.fromEntries(databaseNames.map((kind) => [kind, databaseSchema(kind)])),
   },
   dependentSchemas: Object.fromEntries(
-    kinds.map(([key]) => [key, { required: ['ip'], propertyNames: { enum: [key, ...addressKeys] } }]),
+    databaseNames.map((kind) => [kind, { required: ['ip'], propertyNames: { enum: [kind, ...keysBeside(kind)] } }]),
   ),
 };
 

@@ -1,5 +1,4 @@
 /** Previews or applies one step of a stack file, with the same functions as the `service` and setup commands. */
-import type { Configuration } from '@systole/cib';
 import { defined, sh } from '@systole/kernel';
 import { type Difference, differences } from '@systole/services/definition/differences';
 import { type Definition, withOptions } from '@systole/services/definition/options';
@@ -55,17 +54,16 @@ const withNeeds = (definition: Definition, needs: readonly string[]): Definition
 export async function previewStep(
   context: Context,
   { name, entry, running }: Step,
-  how: { readonly command: string; readonly mayInspect: boolean },
+  how: { readonly command: string; readonly willApply: boolean },
 ): Promise<Outcome> {
   if (entry === undefined) return { action: 'removed', differences: [] };
-  const { definition, database } = entry;
-  if (database !== undefined) return await database.kind.match(context, database.values, how);
+  const [{ definition }, { willApply }] = [entry, how];
   const before = running?.definition ?? {};
   const action = running === undefined ? 'added' : 'changed';
   const { needs = [] } = definition;
   const present = needs.filter((need) => before.needs?.includes(need));
   if (present.length === needs.length && [undefined, before.with].includes(definition.with)) {
-    const match = await matchDefinition(context, name, definition, how.command);
+    const match = await matchDefinition(context, name, definition, how.command, { willApply });
     // The file may only repeat a manual edit.
     return match.differences.length === 0 ? { ...match, action: 'unchanged' } : match;
   }
@@ -76,6 +74,7 @@ export async function previewStep(
     name,
     withOptions(definition, withNeeds(before, present), deferred),
     how.command,
+    { willApply },
   );
   const rest = differences(before, withOptions(before, definition, deferred));
   return {
@@ -84,18 +83,10 @@ export async function previewStep(
   };
 }
 
-/** @param seen The configuration that was previewed. */
-export async function applyStep(
-  context: Context,
-  { name, entry, running }: Step,
-  command: string,
-  seen: Configuration,
-): Promise<Outcome> {
+export async function applyStep(context: Context, { name, entry, running }: Step, command: string): Promise<Outcome> {
   if (entry !== undefined) {
-    const { definition, database } = entry;
-    const match = await (database === undefined
-      ? matchDefinition(context, name, definition, command, defined({ definition: running?.definition }))
-      : database.kind.match(context, database.values, { command, mayInspect: true, seen }));
+    const seen = defined({ definition: running?.definition });
+    const match = await matchDefinition(context, name, entry.definition, command, { seen });
     context.out(match.text);
     return match;
   }

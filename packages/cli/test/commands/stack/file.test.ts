@@ -25,7 +25,7 @@ function errorOf(text: string, file = 'stack.yaml'): string {
 test('a file with a byte order mark and CRLF has its services and databases', () => {
   const text = decodeText(Buffer.from(`\ufeff${example.replaceAll('\n', '\r\n')}`), 'stack.yaml');
   expect(readStack(text, 'stack.yaml').entries).toMatchObject([
-    { name: 'db', database: { values: { name: 'db', ip: '10.0.0.101', strict: true, allow: ['10.0.0.0/24'] } } },
+    { name: 'db', definition: { database: 'postgresql', ip: ['10.0.0.101'], strict: true, allow: ['10.0.0.0/24'] } },
     { name: 'web', definition: { units: ['php8.2-fpm.service', 'nginx.service'], stateless: true, needs: ['db'] } },
   ]);
 });
@@ -72,8 +72,8 @@ test.each([
     ':2:23: error: db: unknown option "stanby"; did you mean "standby"?',
   ],
   ['  db: { postgresql: {}, standby: n2, ip: 10.0.0.1 }', 'move it into postgresql'],
-  ['  db: { postgresql: { allow: all }, ip: 10.0.0.1 }', 'allow: takes networks'],
-  ['  db: { postgresql: {} }', ':2:3: error: db: a database needs exactly one ip'],
+  ['  db: { postgresql: { allow: all }, ip: 10.0.0.1 }', 'allow takes networks'],
+  ['  db: { postgresql: {} }', ':2:3: error: db: ip is required for a database'],
   ['', ':1:1: error: expected "services:"'],
   ['  {}\nservice: {}', ':3:1: error: unknown key "service"; did you mean "services"?'],
 ])('%j is refused with %j', (lines, message) => {

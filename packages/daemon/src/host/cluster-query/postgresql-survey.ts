@@ -28,9 +28,11 @@ export async function surveyPostgresql(
   const inspect = async (): Promise<object> => {
     // The inspection could start a server that the procedure has just stopped.
     const { procedure } = node.cib.status;
+    const mayStart = input.question !== 'member' && input.question !== 'encryption';
     if (
-      input.question !== 'member' &&
-      procedure?.kind.startsWith('postgresql-') === true &&
+      mayStart &&
+      procedure &&
+      /^(?:postgresql-|service-database$)/u.test(procedure.kind) &&
       procedure.failure === undefined
     )
       throw new Error(`"${procedure.command}" is in progress`);

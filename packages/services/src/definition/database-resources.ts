@@ -10,15 +10,17 @@ import {
   type Order,
   type ServiceParts,
   unconditionalValues,
+  volumeNodesOf,
   withPurpose,
 } from '@systole/cib';
 import type { Draft } from '@systole/language/draft/draft';
 import { Session } from '@systole/language/session';
-import type { Defaults } from '../definition/defaults.ts';
-import type { Definition } from '../definition/options.ts';
-import { ipsOf, isSameIp } from '../definition/programs.ts';
-import { databaseKinds, type DatabaseName, type Parameters } from './kinds.ts';
-import { bansOf, nodesOf } from './layout.ts';
+import type { Defaults } from './defaults.ts';
+import { assign, edited } from './draft-edits.ts';
+import type { Definition } from './options.ts';
+import { ipsOf, isSameIp } from './programs.ts';
+import { databaseKinds, type DatabaseName, type Parameters } from '../databases/kinds.ts';
+import { bansOf, nodesOf } from './database-layout.ts';
 
 /** What the resources of a database depend on besides its definition. */
 export interface DatabaseFacts {
@@ -86,6 +88,19 @@ export function nodesConstraint(id: string, clone: string, nodes: readonly strin
   const rule = { score: -INFINITY, expressions };
   return withPurpose({ kind: 'location', id, resource: clone, discovery: 'never', rules: [rule] }, 'volume-nodes');
 }
+
+/** The configuration of a new database while only its first primary has been handed over. */
+export const onlyOn = (
+  configuration: Configuration,
+  [clone, kind]: readonly [string, DatabaseName],
+  node: string,
+): Configuration =>
+  edited(configuration, (draft) => {
+    const { id = '' } = volumeNodesOf(configuration, { clone }) ?? {};
+    draft.update({ kind: 'constraint', id, value: nodesConstraint(id, clone, [node]) });
+    // An agent that is told its nodes expects an instance for each.
+    if (databaseKinds[kind].nodesParameter === undefined) assign(draft, clone, 'meta', 'clone-max', '1');
+  });
 
 /** The address is on the primary, and leaves it after the demotion. */
 export function addressConstraints(

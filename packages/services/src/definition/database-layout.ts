@@ -10,9 +10,9 @@ import {
   volumeNodesOf,
 } from '@systole/cib';
 import { byCodeUnit } from '@systole/kernel';
-import { type Layout, metaOf } from '../definition/layout.ts';
-import type { Definition } from '../definition/options.ts';
-import { databaseKinds, type DatabaseName, type Parameters } from './kinds.ts';
+import { type Layout, metaOf } from './layout.ts';
+import type { Definition } from './options.ts';
+import { databaseKinds, type DatabaseName, type Parameters } from '../databases/kinds.ts';
 
 export const parametersOf = (primitive: Primitive | undefined): Parameters =>
   Object.fromEntries(unconditionalValues(primitive?.parameters ?? []));
