@@ -187,15 +187,15 @@ const nodeBuild = (input: Readonly<Record<string, string>>, plugins: readonly Pl
 });
 
 /** One file, so that the process never loads a part of a newer release after a package upgrade. Modules are still evaluated on demand. */
-function residentBuild(): BuildOptions {
-  const build = nodeBuild({ 'packages/ra/resident/main': 'packages/ra/resident/main.ts' }, []);
+function singleFileBuild(path: string, source: string): BuildOptions {
+  const build = nodeBuild({ [path]: source }, []);
   return { ...build, output: { ...build.output, codeSplitting: false } };
 }
 
 const builds: readonly BuildOptions[] = [
   nodeBuild(entries, [assemble]),
-  ...Object.entries(standalone).map(([path, source]) => nodeBuild({ [path]: source }, [])),
-  residentBuild(),
+  ...Object.entries(standalone).map(([path, source]) => singleFileBuild(path, source)),
+  singleFileBuild('packages/ra/resident/main', 'packages/ra/resident/main.ts'),
   ...shellBuilds(join(dist, shell), [stampVersion]),
   pageBuild(join(dist, 'packages/console/page')),
 ];
