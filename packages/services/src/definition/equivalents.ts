@@ -22,7 +22,9 @@ export function equivalentCommand(configuration: Configuration, name: string, de
   const options = keys.flatMap((key): readonly string[] => {
     const [flag, value, { kind }] = [flagOf(key), after[key], serviceOptions[key]];
     if (kind === 'variables') return variableWords(before.env, definition.env, after.env);
-    if (value === undefined) return kind === 'switch' || key === 'start-order' ? [] : ['--unset', flag];
+    // A volume keeps a switch that is omitted, and a database resets it.
+    const isKept = definition.database === undefined ? kind === 'switch' : serviceOptions[key].isKeptIfOmitted === true;
+    if (value === undefined) return isKept || key === 'start-order' ? [] : ['--unset', flag];
     if (isOfPrograms(key)) return [];
     if (typeof value === 'boolean') return [value ? `--${flag}` : `--no-${flag}`];
     return wordsOf(after, key).flatMap((word) => [`--${flag}`, word]);
