@@ -22,7 +22,7 @@ export const postgresqlPairs = ({ resources }: Configuration): readonly Postgres
 export const notSetUp = (clone: string, node: string): string => `${clone}-not-set-up-on-${node}`;
 
 /** The constraint that keeps a pair off a node that has none of its servers. */
-export const notInPair = (clone: string, node: string): string => `${clone}-not-on-${node}`;
+const notInPair = (clone: string, node: string): string => `${clone}-not-on-${node}`;
 
 /** Whether `constraint` is the one that keeps the server `resource` off a node outside its pair. */
 export const isOutsidePair = (

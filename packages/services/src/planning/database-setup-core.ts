@@ -26,7 +26,7 @@ function* ask(
   return replies.map(({ answer, ...rest }) => ({ ...rest, ...answer }));
 }
 
-export function checkStandby({ server }: Server, primary: Server): Verdict {
+function checkStandby({ server }: Server, primary: Server): Verdict {
   const { release, contents, freeBytes, fingerprint } = server;
   const source = primary.server;
   const parameters = { ...server.parameters, ...server.paths };

@@ -20,7 +20,7 @@ export function databaseClaim({ isUpgraded, commandLine }: Planner, input: Datab
   return { kind: 'service-database', node: input.primary, command: commandLine, input };
 }
 
-export interface Takeover {
+interface Takeover {
   readonly handovers: readonly Handover[];
   /** What has changed for the clients, once it has succeeded. */
   readonly remarks?: readonly string[];
