@@ -83,7 +83,7 @@ export class Trial implements AsyncDisposable {
   /** Puts the correct configuration back, as the operator would, and waits until everything runs. */
   async #restore(): Promise<void> {
     const lab = this.#lab;
-    await lab.ask('n1', 'POST', '/v1/cib/replace', { configuration: this.#correct });
+    await lab.ask('n1', 'POST', '/v1/cib/replace?prune=true', { configuration: this.#correct });
     await lab.settled(nodes, SETTLE_TIMEOUT_MS);
     await lab.ask('n1', 'POST', '/v1/clean-up', {});
     const { resources } = await lab.settled(nodes, SETTLE_TIMEOUT_MS);

@@ -54,7 +54,7 @@ describe('a configuration error', skipIf(notHere), () => {
       'rest.crm',
       `node n1\nnode n2\nnode n3\n${fencing.replace('POWER', lab.power.socketPath)}`,
     );
-    await lab.systole('n1', '--force', 'configure', 'load', 'replace', rest);
+    await lab.systole('n1', '--force', 'configure', 'load', 'replace', '--prune', rest);
     const stops = (): readonly string[] => [
       ...new Set(lab.log.flatMap(({ msg }) => /^stop of db on n. \w+/.exec(msg)?.[0] ?? [])),
     ];

@@ -92,7 +92,15 @@ describe('a guest node', skipIf(notHere), () => {
     const load = async (machine: string, edit = (all: string) => all): Promise<void> => {
       // The shell refuses a rename that changes nothing else.
       const renamed = edit(text.replaceAll(/container(?= )/g, machine).replace('name=g1', `name=g1 label=${machine}`));
-      await lab.systole('n1', '--force', 'configure', 'load', 'replace', await lab.file('guest.crm', renamed));
+      await lab.systole(
+        'n1',
+        '--force',
+        'configure',
+        'load',
+        'replace',
+        '--prune',
+        await lab.file('guest.crm', renamed),
+      );
     };
     const isLogged = (line: string): Promise<unknown> =>
       lab.until(line, () => lab.log.some(({ msg }) => msg === line), 60_000, 50);

@@ -117,7 +117,15 @@ describe('a change of the configuration during an operation', skipIf(notHere), (
       .replaceAll(/\bvm\b/g, 'renamed')
       .replace('level=1', 'level=2')
       .replace('100: n1', '100: n2');
-    await lab.systole('n1', '--force', 'configure', 'load', 'replace', await lab.file('renamed.crm', renamed));
+    await lab.systole(
+      'n1',
+      '--force',
+      'configure',
+      'load',
+      'replace',
+      '--prune',
+      await lab.file('renamed.crm', renamed),
+    );
     const note = 'waiting for the stop of vm on n1';
     await until('the old name is being stopped', () => begun().includes('stop vm n1'), 30_000);
     // A later, independent start shows that the cluster had the opportunity to start the new name. The differently

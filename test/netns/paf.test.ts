@@ -79,7 +79,7 @@ describe('PostgreSQL under PAF, as in examples/postgresql', skipIf(reason), () =
         const rest = await lab.file('rest.crm', shown);
         const before = lab.log.length;
         const since = (): typeof lab.log => lab.log.slice(before);
-        await lab.systole(third, '--force', 'configure', 'load', 'replace', rest);
+        await lab.systole(third, '--force', 'configure', 'load', 'replace', '--prune', rest);
         const stopped = (): Set<string> =>
           new Set(since().flatMap(({ msg }) => /^stop of pgsqld on (\w+) done/.exec(msg)?.[1] ?? []));
         await lab.until('all instances are stopped', () => stopped().size === nodes.length, 2 * minutes);

@@ -87,7 +87,10 @@ export class Client extends RouteClient {
     return this.changeConfiguration({ change, origin: origin && JSON.stringify(origin), stops: 'accept', ...options });
   }
 
-  replace(configuration: Configuration, options: ChangeOptions = {}): Promise<Versioned> {
+  replace(
+    configuration: Configuration,
+    options: ChangeOptions & { readonly prune?: boolean } = {},
+  ): Promise<Versioned> {
     return this.replaceConfiguration({ configuration, ...options });
   }
 

@@ -199,7 +199,10 @@ export const routes = {
     path: '/v1/cib/replace',
     summary: 'Replace the whole configuration',
     permission: 'targets',
-    parameters: overridable,
+    parameters: parameters<ChangeParameters & { prune?: boolean | undefined }>({
+      ...overridable.descriptions,
+      prune: '`true`, to remove the services that the configuration omits. Neither `override` nor `stops` implies it.',
+    }),
     request: body<ReplaceRequest>('replace'),
     limit: 'configuration',
     timeoutMs: changeTimeoutMs,

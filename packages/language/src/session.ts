@@ -6,7 +6,7 @@ import { type Configuration, importCib } from '@systole/cib';
 import { Draft } from './draft/draft.ts';
 import type { Edit } from './grammar/edits.ts';
 import { edits, statements as grammar } from './grammar/grammar.ts';
-import { fromConfiguration, type Item } from './model/items.ts';
+import { fromConfiguration, type Item, toConfiguration } from './model/items.ts';
 import { definitionWords, parseDefinition, parseEdit } from './grammar/parse.ts';
 import { commentLines, printItems } from './print/print.ts';
 import { LanguageProblem, LanguageProblems, type Place } from './text/problem.ts';
@@ -15,6 +15,7 @@ import { didYouMean } from './text/suggest.ts';
 import { placeOf, readText, type Statement } from './text/words.ts';
 import { ignoredText, overridesIn, withAgentState } from './draft/agent-state.ts';
 import { keptText, withoutOverriddenDefault, withProtections } from './draft/protections.ts';
+import { needPrune, omittedServices } from './draft/prune.ts';
 import { refuseLostStorage } from './draft/storage-ties.ts';
 
 export interface SessionHost {
@@ -141,7 +142,7 @@ export class Session {
     for (const remark of remarks) this.#draft.remark(remark);
   }
 
-  #load({ isXml, method, path }: Extract<Edit, { type: 'load' }>): void {
+  #load({ isXml, method, path, mayPrune }: Extract<Edit, { type: 'load' }>): void {
     const text = this.#readFile(path.text, path.place);
     const live = this.#draft.items;
     const { file, kept } = this.load(text, path.text, method, isXml || /^\s*(?:<\?xml|<cib|<configuration)/.test(text));
@@ -150,6 +151,8 @@ export class Session {
     for (const item of items) if (!loaded.has(item)) this.#draft.update(item);
     const left = new Set(items.map(({ id }) => id));
     this.#draft.remove([...loaded].filter(({ id }) => !left.has(id)).map(({ id }) => id));
+    const omitted = omittedServices(toConfiguration(live, this.#base), toConfiguration(this.#draft.items, this.#base));
+    needPrune(omitted, mayPrune, 'To add the statements of the file and remove nothing, use "load update"');
     for (const what of ignored) this.#draft.remark(ignoredText(what));
     if (kept.length > 0) this.#draft.remark(keptText(kept));
   }

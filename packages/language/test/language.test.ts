@@ -262,16 +262,16 @@ describe('loading', () => {
 
   test('replace keeps only the nodes', () => {
     const base = configured('node n1 attributes rack=1', abc);
-    expect(printConfiguration(configured('load replace f', base, filesOf({ f: 'primitive x Dummy' })))).toBe(
+    expect(printConfiguration(configured('load replace f --prune', base, filesOf({ f: 'primitive x Dummy' })))).toBe(
       'node n1 \\\n\tattributes rack=1\nprimitive x Dummy\n',
     );
   });
 
   test('push removes items that are not in the file', () => {
     const base = configured('property a=1 b=2\ngroup g a b', abc);
-    expect(printConfiguration(configured('load push f', base, filesOf({ f: 'primitive c Dummy\nproperty a=1' })))).toBe(
-      'primitive c Dummy\nproperty cib-bootstrap-options: \\\n\ta=1\n',
-    );
+    expect(
+      printConfiguration(configured('load push --prune f', base, filesOf({ f: 'primitive c Dummy\nproperty a=1' }))),
+    ).toBe('primitive c Dummy\nproperty cib-bootstrap-options: \\\n\ta=1\n');
   });
 
   test('a file may use forward references, but not duplicate definitions', () => {

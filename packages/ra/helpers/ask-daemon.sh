@@ -81,7 +81,7 @@ run_on_shadow() {
 		echo "${0##*/}: only the configuration of the shadow copy $shadow can be changed, not its status" >&2
 		exit 3
 	fi
-	run_systole --cib "$shadow" --force cib import "$copy" >/dev/null || exit 78
+	run_systole --cib "$shadow" --force cib import --prune "$copy" >/dev/null || exit 78
 	exit 0
 }
 

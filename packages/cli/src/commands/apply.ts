@@ -1,9 +1,10 @@
 /** `systole apply` and `systole diff`: make the cluster match a file, or show how it differs. Stack files are passed on to `stack/`. */
-import { allPrimitives, type Cib, configuredNames } from '@systole/cib';
+import type { Cib } from '@systole/cib';
 import { describePlan, renderPlan } from '@systole/diagnostics/decision/plan';
 import { sh, SystoleError } from '@systole/kernel';
 import { ignoredText } from '@systole/language/draft/agent-state';
 import { keptText } from '@systole/language/draft/protections';
+import { needPrune, omittedServices } from '@systole/language/draft/prune';
 import { declaredState } from '@systole/language/edits/declared-state';
 import { isResource } from '@systole/language/model/items';
 import { Session } from '@systole/language/session';
@@ -18,7 +19,6 @@ import type { Context } from '../shell/context.ts';
 import { exitStatus, UsageError } from '../shell/failure.ts';
 import { warnOfRiskyChange } from '../shell/resilience.ts';
 import { statement } from './configure/edit.ts';
-import { needPrune } from './stack/prune.ts';
 
 interface Comparison {
   readonly before: Cib;
@@ -51,14 +51,6 @@ async function compare(context: Context, file: string, text: string): Promise<Co
     protections: loaded.kept,
     hasResources: loaded.file.some(isResource),
   };
-}
-
-/** Also names a part of a service that otherwise stays. */
-function omittedServices({ configuration: before }: Cib, { configuration: after }: Cib): readonly string[] {
-  const [old = new Set<string>(), kept = old] = [before, after].map(
-    ({ resources }) => new Set(allPrimitives(resources).map(({ id }) => id)),
-  );
-  return configuredNames(before).all([...old.difference(kept)]);
 }
 
 const factsOf = ({ before, after, preserved }: Comparison) => ({
@@ -109,7 +101,7 @@ export async function apply(context: Context, args: readonly string[]): Promise<
   const facts = factsOf(comparison);
   const isAsked = facts.changed && context.terminal.isInteractive && !isForced;
   needPrune(
-    omittedServices(before, after),
+    omittedServices(before.configuration, after.configuration),
     values.prune === true || isAsked,
     `To add the file's statements and remove nothing, run: ${sh`systole configure load update ${file}`}`,
   );
@@ -132,5 +124,5 @@ export async function apply(context: Context, args: readonly string[]): Promise<
 /** `configure apply`. In a session, the file only changes the draft, which the operator still has to commit. */
 export async function applyInSession(context: Context, args: readonly string[]): Promise<void> {
   if (!isCollecting(context)) return await apply(context, args);
-  await statement(context, ['load', 'push', ...args.filter((one) => one !== '--prune')]);
+  await statement(context, ['load', 'push', ...args]);
 }

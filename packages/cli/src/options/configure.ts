@@ -19,6 +19,7 @@ export const importOptions = [
       'promotion scores, fail counts, other node attributes and tickets, and report which resources are found ' +
       'running',
   ],
+  ['--prune', 'remove the services that the file omits; their data is kept'],
 ] as const;
 
 export const saveOptions = [

@@ -7,6 +7,7 @@ export const restoreOptions = [
   ['--address ADDRESS', "this machine's address on each link, separated by commas (default: detected)"],
   ['--peers A,B,…', 'the new addresses of all nodes on a unicast link; repeat it for each such link', 'repeatable'],
   ['--test', 'set up a separate test cluster, which has its own name and key, and starts no resources'],
+  ['--prune', 'remove the services that the backup omits; their data is kept'],
   ['--dir DIRECTORY', 'directory of the configuration file and key (default: /etc/systole)'],
 ] as const;
 

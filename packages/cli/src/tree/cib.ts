@@ -19,7 +19,7 @@ export const cib: Level = {
       word: 'import',
       summary: 'import a CIB in Pacemaker XML into the live configuration or a shadow copy',
       safety: { simulatedAs: 'import' },
-      usage: ['[FILE]', '--adopt FILE', 'FILE NAME', 'TRANSITION [NAME]'],
+      usage: ['[FILE] [--prune]', '--adopt FILE [--prune]', 'FILE NAME', 'TRANSITION [NAME]'],
       details:
         'With only FILE, replaces the live configuration. With NAME, creates a shadow copy and leaves the cluster ' +
         'unchanged.\n\n' +

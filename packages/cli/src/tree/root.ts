@@ -171,7 +171,7 @@ export const root: Level = {
       word: 'restore',
       summary: 'restore a node or the configuration from a backup',
       safety: { simulatedAs: 'restore' },
-      usage: ['FILE [--node NAME] [--address ADDRESS] [--peers A,B,…] [--dir DIRECTORY]'],
+      usage: ['FILE [--node NAME] [--address ADDRESS] [--peers A,B,…] [--dir DIRECTORY]', 'FILE [--prune]'],
       details:
         'On a machine that is not a node yet, writes the settings, keys and secrets. On a running node, replaces the ' +
         'cluster configuration. A damaged or newer backup is refused before anything is written.',

@@ -34,6 +34,7 @@ export type Edit =
       readonly isXml: boolean;
       readonly method: 'replace' | 'update' | 'push';
       readonly path: Argument;
+      readonly mayPrune: boolean;
     }
   | { readonly type: 'filter'; readonly program: Argument; readonly selectors: readonly string[] }
   | { readonly type: 'erase' | 'eraseNodes' | 'commit' | 'refresh' };
@@ -103,13 +104,24 @@ export const monitor = map(
   }),
 );
 
+const prune = optional(keyword('--prune', {}));
+
 export const load = map(
   sequence(
+    prune,
     optional(keyword('xml', { words: ['xml'] })),
     keywords('replace', 'update', 'push'),
+    prune,
     argument('a file', fileNames),
+    prune,
   ),
-  ([xml, method, path]): Edit => ({ type: 'load', isXml: xml !== undefined, method, path }),
+  ([first, xml, method, second, path, last]): Edit => ({
+    type: 'load',
+    isXml: xml !== undefined,
+    method,
+    path,
+    mayPrune: (first ?? second ?? last) !== undefined,
+  }),
 );
 
 const xmlFilter = mistake(/^xml$/i, () => 'filter does not support XML; use cib export and cib import instead');

@@ -48,12 +48,12 @@ export async function restore(context: Context, args: readonly string[]): Promis
   const { cib } = readCibXml(backup.configuration, file);
   const path = values.dir === undefined ? nodeFilePath(context) : resolve(values.dir, 'systole.yaml');
   if (!existsSync(path)) return restoreMachine(context, backup, path, values, file);
-  if (Object.keys(values).some((name) => name !== 'test'))
+  if (Object.keys(values).some((name) => name !== 'test' && name !== 'prune'))
     throw new SystoleError(
       'refused',
       `${path} already exists, so this machine is a node; to restore the configuration, omit the options`,
     );
-  await restoreConfiguration(context, backup, cib, file, values.test === true);
+  await restoreConfiguration(context, backup, cib, file, values);
 }
 
 interface WrittenSettings {
@@ -178,7 +178,10 @@ async function restoreConfiguration(
   backup: Backup,
   saved: Cib,
   file: string,
-  expectsTest: boolean,
+  {
+    test: expectsTest = false,
+    prune = false,
+  }: { readonly test?: boolean | undefined; readonly prune?: boolean | undefined },
 ): Promise<void> {
   const status = await context.client.status();
   const { cluster, quorate } = status;
@@ -204,7 +207,11 @@ async function restoreConfiguration(
   for (const { name } of cib.configuration.nodes.filter((one) => !nodes.includes(one)))
     context.remark(`warning: ${name} is in the backup, but is not a node now; to add it: systole cluster add ${name}`);
   const given = { ...cib, configuration: { ...cib.configuration, nodes } };
-  const merged = await configurationAfter(context, isRebuilt ? given : await withLiveProtections(context, given));
+  // On a terminal, the operator confirms the plan below.
+  const mayPrune = prune || (context.terminal.isInteractive && !isForced);
+  const merged = await configurationAfter(context, isRebuilt ? given : await withLiveProtections(context, given), {
+    mayPrune,
+  });
   if (merged === undefined) return;
   const misplaced = isTest ? [] : await misplacedServices(context, status, merged.cib.configuration);
   const after = { ...merged, cib: { ...merged.cib, configuration: withStopped(merged.cib.configuration, misplaced) } };

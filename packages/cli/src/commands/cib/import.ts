@@ -16,6 +16,7 @@ import { extractOptions } from '../../shell/command-options.ts';
 import { ignoredText, replacementOf } from '@systole/language/draft/agent-state';
 import { withDataRecords } from '@systole/language/draft/data-records';
 import { keptText, withProtections } from '@systole/language/draft/protections';
+import { needPrune, omittedServices } from '@systole/language/draft/prune';
 import { fromConfiguration, toConfiguration } from '@systole/language/model/items';
 
 /**
@@ -24,7 +25,8 @@ import { fromConfiguration, toConfiguration } from '@systole/language/model/item
  */
 export async function importCopy(context: Context, args: readonly string[]): Promise<number | void> {
   const { values, positionals } = extractOptions(args, importOptions);
-  if (values.adopt === true) return await importAdopted(context, positionals);
+  const mayPrune = values.prune === true;
+  if (values.adopt === true) return await importAdopted(context, positionals, mayPrune);
   const [file = '-', name] = positionals;
   if (namesTransition(file) && !existsSync(file)) {
     await importDecision(context, await decidedFrom(context, file), name);
@@ -36,17 +38,17 @@ export async function importCopy(context: Context, args: readonly string[]): Pro
     return;
   }
   const cib = readXml(context, file, text);
-  if (name === undefined) await takeOver(context, file, cib);
+  if (name === undefined) await takeOver(context, file, cib, mayPrune);
   else await saveShadow(context, name, cib);
 }
 
-async function importAdopted(context: Context, [file, more]: readonly string[]): Promise<number> {
+async function importAdopted(context: Context, [file, more]: readonly string[], mayPrune: boolean): Promise<number> {
   if (file === undefined)
     throw new UsageError('cib import --adopt: missing argument FILE (the output of cibadmin --query)');
   if (more !== undefined)
     throw new UsageError(`cib import --adopt: unexpected argument "${more}"; it cannot create a shadow copy`);
   const cib = readXml(context, file, readFileOrInput(context.terminal, file));
-  const after = await configurationAfter(context, cib, true);
+  const after = await configurationAfter(context, cib, { isAdopted: true, mayPrune });
   if (after === undefined) return exitStatus.failed;
   return await (await import('./adopt.ts')).adopt(context, file, cib, after);
 }
@@ -75,18 +77,26 @@ export async function withLiveProtections(context: Context, cib: Cib): Promise<C
   return { ...cib, configuration: toConfiguration(items, cib.configuration) };
 }
 
-async function takeOver(context: Context, file: string, cib: Cib): Promise<void> {
-  const after = await configurationAfter(context, await withLiveProtections(context, cib));
+async function takeOver(context: Context, file: string, cib: Cib, mayPrune: boolean): Promise<void> {
+  const after = await configurationAfter(context, await withLiveProtections(context, cib), { mayPrune });
   if (after === undefined) return;
   if (cib.status.nodes.length > 0) await (await import('./adopt.ts')).warnOfLoss(context, file, cib, after);
   await commit(context, `cib import ${file}`, after.live, after.cib, wantedOfFile(context, after.cib), 'import');
 }
 
-/**
- * Builds the CIB that the import would produce. Returns undefined if the user declines the confirmation.
- * @param isAdopted The CIB comes from the cluster manager that runs the agents, so its state is the newer one.
- */
-export async function configurationAfter(context: Context, cib: Cib, isAdopted = false): Promise<After | undefined> {
+interface Replacement {
+  /** The CIB comes from the cluster manager that runs the agents, so its state is the newer one. */
+  readonly isAdopted?: boolean;
+  /** The services that it omits may be removed. */
+  readonly mayPrune: boolean;
+}
+
+/** Builds the CIB that the import would produce. Returns undefined if the user declines the confirmation. */
+export async function configurationAfter(
+  context: Context,
+  cib: Cib,
+  { isAdopted = false, mayPrune }: Replacement,
+): Promise<After | undefined> {
   const configuration = withoutFacts(cib.configuration); // a saved policy engine input also contains runtime facts
   const live = await liveCib(context);
   const known = new Set(configuration.nodes.map((node) => node.name));
@@ -95,6 +105,8 @@ export async function configurationAfter(context: Context, cib: Cib, isAdopted =
   const merged = isAdopted ? undefined : replacementOf(live.configuration, whole);
   for (const what of merged?.ignored ?? []) context.remark(ignoredText(what));
   const after: Cib = { ...live, configuration: merged?.configuration ?? withDataRecords(live.configuration, whole) };
+  const omitted = omittedServices(live.configuration, after.configuration);
+  needPrune(omitted, mayPrune || context.options.isDryRun, 'To see what would change, use --dry-run');
   return (await agreeToConnections(context, live.configuration, after.configuration))
     ? { live, cib: after }
     : undefined;

@@ -1,12 +1,12 @@
 /** `systole apply` and `diff` for a stack file: checks every service, and then changes them in the order of their dependencies. */
 import { indented, sh, SystoleError } from '@systole/kernel';
+import { needPrune } from '@systole/language/draft/prune';
 import { sharedPaths } from '@systole/services/versions/file-tree';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, expectedFailure } from '../../shell/failure.ts';
 import { onInterrupt } from '../../shell/interrupt.ts';
 import { refusal } from '../../shell/working-copy.ts';
-import { needPrune } from './prune.ts';
 import { readStack } from './file.ts';
 import { type Plan, planStack, type Step } from './plan.ts';
 import { runningServices } from './running.ts';

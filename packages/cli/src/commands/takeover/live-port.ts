@@ -91,7 +91,7 @@ export class LivePort implements Port {
         ...saved,
         configuration: withCorosyncGrace(saved.configuration),
       },
-      true,
+      { isAdopted: true, mayPrune: true },
     );
     if (after === undefined) throw new SystoleError('refused', 'resources on remote nodes have not been stopped');
     this.report = await adoptServices(this.#context, 'takeover switch', saved, after);

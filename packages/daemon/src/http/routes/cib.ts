@@ -4,6 +4,7 @@ import { servicesNamed } from '@systole/diagnostics/outcome/verdict';
 import { checkChangedCib } from '@systole/cib/schema';
 import { applyChange, type Change, diff, type Origin, type ServiceOrigin } from '@systole/cib';
 import { defined, ok, fail, type Result } from '@systole/kernel';
+import { needPrune, omittedServices } from '@systole/language/draft/prune';
 import type { Backend } from '../request/backend.ts';
 import type { Call, Outcome, SomeHandlers } from '../request/dispatch.ts';
 import { followRequest, snapshotFor } from '../request/follow-request.ts';
@@ -28,8 +29,20 @@ export function cibHandlers(backend: Backend) {
         ? submit(backend, call, change, defined({ ifEpoch, command, origin: origin.value }))
         : invalid(origin.error);
     },
-    replaceConfiguration: ({ body: { configuration, ifEpoch, command }, ...call }) =>
-      submit(backend, call, diff(node.cib, { ...node.cib, configuration }), defined({ ifEpoch, command })),
+    replaceConfiguration: ({ body: { configuration, ifEpoch, command }, ...call }) => {
+      const after = { ...node.cib, configuration };
+      // Admission control has the errors for a malformed configuration, and the ACLs those for hidden resources.
+      const omitted = checkChangedCib(node.cib, after).ok
+        ? omittedServices(call.access.configuration(), configuration)
+        : [];
+      needPrune(
+        omitted,
+        call.query.prune === 'true',
+        'To keep them, start from the current configuration',
+        'prune=true',
+      );
+      return submit(backend, call, diff(node.cib, after), defined({ ifEpoch, command }));
+    },
     restoreConfiguration: ({ body, ...call }) => {
       const { epoch, isUndo } = body;
       const earlier = configurationToRestore({ node }, body);
