@@ -64,14 +64,15 @@ test.for([
   expect(stopped).toEqual(starts ? [] : [expect.stringMatching(/^web /u)]);
 });
 
-test('resources are replaced only after a confirmation', async () => {
+test('resources are replaced only after a confirmation, and removed only with --prune', async () => {
   const cluster = new OperatedCluster();
   await restore(cluster, 'primitive web systemd:web');
   expect(await restore(cluster, 'primitive web systemd:web')).toBeUndefined();
-  expect(await restore(cluster, 'primitive shop systemd:shop')).toContain('Replace the configuration');
+  expect(await restore(cluster, 'primitive shop systemd:shop', { extra: '--prune' })).toContain('Replace the configuration');
   expect(await restore(cluster, 'primitive shop systemd:shop', { flags: '--dry-run' })).toBeUndefined();
   expect(cluster.configuration).not.toContain('shop');
-  expect(await restore(cluster, 'primitive shop systemd:shop', { flags: '--force' })).toBeUndefined();
+  expect(await restore(cluster, 'primitive shop systemd:shop', { flags: '--force' })).toContain('the file omits web');
+  expect(await restore(cluster, 'primitive shop systemd:shop', { flags: '--force', extra: '--prune' })).toBeUndefined();
   expect(cluster.configuration).toContain('primitive shop');
 });
 

@@ -5,7 +5,7 @@ import { call, type Observation, type Steps } from './host.ts';
 import { refused, type Run } from './run.ts';
 
 /** How long a command waits before it refuses. It lets the runs of frequent jobs end. */
-const commandWaitMs = 60_000;
+export const commandWaitMs = 60_000;
 
 /** Waits until `runsIn` finds none, unless the command is forced. @throws SystoleError `refused` if they take too long. */
 export function* awaitRuns(run: Run, runsIn: (cib: Cib) => readonly CurrentRun[]): Steps {

@@ -2,7 +2,7 @@
 import { applyChange, type Cib, jobsOf, type JobRun, type Procedure, withProcedure } from '@systole/cib';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { interruptedRuns } from '@systole/diagnostics/outcome/interrupted-runs';
-import { newProcedure, progressOf } from '@systole/procedures/driven-record';
+import { newProcedure, progressOf, withProgress } from '@systole/procedures/driven-record';
 import type { Reply, Request } from '@systole/procedures/driven-requests';
 import { Driver } from '@systole/procedures/driven/driver';
 import { obstacleTo } from '@systole/procedures/reboot/start';
@@ -119,6 +119,17 @@ describe('a deploy', () => {
     const failed = driven(deploying('site'), 3_700_000);
     expect(progressOf(procedureIn(failed))?.rollback?.cause).toContain('has not ended; to interrupt it, use --force');
     expect([failed.configuration, delayed(failed, 3_700_000)]).toEqual([idle.configuration, []]);
+  });
+
+  test('is rolled back without waiting for a run, and no other run begins meanwhile', () => {
+    const begun = deploying('site', { caller: 'payroll-server' });
+    const { data: { caller: _caller, ...data } = {}, ...procedure } = procedureIn(begun);
+    const progress = { position: 0, ...progressOf(procedureIn(begun)), rollback: { cause: 'failed', undone: 0 } };
+    const failing = withProcedure(begun, withProgress({ ...procedure, data }, progress));
+    const move = new Driver('n1', kinds).next({ cib: failing, present, remaining: [], addressOf: String });
+    const after = move !== undefined && 'cib' in move ? move.cib : expect.unreachable();
+    expect([after.configuration === begun.configuration, progressOf(procedureIn(after))?.awaited]).toEqual([false, undefined]);
+    expect(delayed(failing)).toEqual(['payroll']);
   });
 
   test('that has stalled delays no run', () => {

@@ -5,10 +5,11 @@ import type { PlannedChange } from '@systole/diagnostics/outcome/verdict';
 import { emptied, unspecific } from '@systole/diagnostics/outcome/wanted-state';
 import { sh, SystoleError } from '@systole/kernel';
 import { type AttributeUpdate, withAttributeUpdate } from '@systole/language/edits/operation';
+import { awaitRuns, runsOn } from '@systole/procedures/job-runs';
 import { noWayOutWarning } from '@systole/procedures/watchdog';
 import type { Context } from '../../shell/context.ts';
 import { killsDuring, needNoKills } from '../../shell/kills.ts';
-import { confirmDeparture, warnOfQuorumLoss } from '../../shell/procedure.ts';
+import { confirmDeparture, execute, startRun, warnOfQuorumLoss } from '../../shell/procedure.ts';
 import { warnOfLowerResilience } from '../../shell/resilience.ts';
 import { planChange } from '../../shell/unasked-stops.ts';
 import { until } from '../../shell/until.ts';
@@ -37,6 +38,8 @@ export async function stop(context: Context): Promise<void> {
   };
   if (!(await confirmDeparture(context, report.node, 'stop', prompt))) return;
   const { node } = report;
+  // A run also ends with the last node, and may have begun during the prompt.
+  if (report.jobs !== undefined) await execute(context, awaitRuns(startRun(context), (cib) => runsOn(cib, node)));
   const { waitMs } = context.options;
   if (waitMs === undefined) {
     await context.client.shutDown();

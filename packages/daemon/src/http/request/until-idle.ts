@@ -1,4 +1,4 @@
-/** Waits until the cluster is idle. */
+/** Waits until the cluster is idle, or for another condition. */
 import { affectedBy } from '@systole/diagnostics/decision/remaining-actions';
 import type { Backend } from './backend.ts';
 
@@ -7,15 +7,20 @@ import type { Backend } from './backend.ts';
  *
  * @param resource Limits the wait to the actions that a change to this resource may cause.
  */
-export async function untilIdle(
-  { node, afterTurn }: Backend,
+export function untilIdle(
+  backend: Backend,
   timeoutMs: number,
   signal: AbortSignal,
   resource?: string,
 ): Promise<boolean> {
+  const { node } = backend;
   const isAffected = resource === undefined ? undefined : affectedBy(node.cib.configuration, [resource]);
   const isDone = (): boolean =>
     node.isClusterIdle || (isAffected !== undefined && node.remainingActions?.some(isAffected) === false);
+  return untilTrue(backend, isDone, timeoutMs, signal);
+}
+
+export async function untilTrue({ afterTurn }: Backend, isDone: () => boolean, timeoutMs: number, signal: AbortSignal): Promise<boolean> {
   if (isDone()) return true;
   const done = Promise.withResolvers<boolean>();
   const stop = afterTurn(() => {

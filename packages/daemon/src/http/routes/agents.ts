@@ -14,6 +14,7 @@ import type { NodeRequest } from '@systole/node';
 import { type ClusterState, readClusterState, resourceRows } from '@systole/pe';
 import { membershipOf } from '@systole/status/membership';
 import { withKnownAddresses } from '../../host/names/known-addresses.ts';
+import { awaitRunsBefore } from '../request/awaited-runs.ts';
 import type { Backend } from '../request/backend.ts';
 import { type Body, readBody, refusalOfTrial } from '../request/body.ts';
 import { CallerAccess } from '../request/caller-access.ts';
@@ -101,8 +102,10 @@ async function answered(
     plan: (job) => backend.answers.askTool(job),
     request,
   });
+  const toolCall = { program: call.value.program, readsAll: !access.isBound, signal };
   const output = await withAdmissionWarnings(
-    (request) => access.request(request),
+    async (request) =>
+      (instance === '' ? await awaitRunsBefore(backend, request, toolCall) : undefined) ?? (await access.request(request)),
     (request) => runAgentCommand(call.value, contextWith(request)),
   );
   return { ok: true, value: encodeOutput(output) };
