@@ -6,7 +6,7 @@ import { hasEffectOnValues } from '@systole/services/definition/effects';
 import { type OptionKey, optionKeys, serviceOptions } from '@systole/services/definition/options';
 import { expect, test } from 'vitest';
 import { root } from '../support/repository.ts';
-import { rules, table } from './rules-table.ts';
+import { rules, sharedFile, table } from './rules-table.ts';
 
 const kinds = new Set([
   ...optionKeys.flatMap((key) => serviceOptions[key].adds ?? []),
@@ -38,8 +38,13 @@ const cells = Object.entries(table).flatMap(([kind, row]) =>
   Object.entries(row).map(([rule, cell]) => ({ kind, rule: rules[rule as keyof typeof rules], cell })),
 );
 
-test.for(cells)('$kind: $rule', ({ cell }) => {
-  const isFilled =
-    'reason' in cell ? cell.reason !== '' : readFileSync(join(root, cell.file), 'utf8').includes(cell.passage);
-  expect({ ...cell, isFilled }).toMatchObject({ isFilled: true });
+test.for(cells)('$kind: $rule', ({ kind, cell }) => {
+  if ('reason' in cell) return expect(cell.reason).not.toBe('');
+  for (const { file, title, passage = title } of cell) {
+    const text = readFileSync(join(root, file), 'utf8');
+    const start = text.search(new RegExp(`(?:\\btest|\\))\\(\\s*['"\`].*${RegExp.escape(title)}`));
+    const isSampled = file !== sharedFile || title.includes(kind) || new RegExp(`^  ${kind}: `, 'm').test(text);
+    const found = { hasTest: start >= 0, hasPassage: text.includes(passage), isSampled };
+    expect(found, `${file}: ${title}`).toEqual({ hasTest: true, hasPassage: true, isSampled: true });
+  }
 });

@@ -68,7 +68,9 @@ test('resources are replaced only after a confirmation, and removed only with --
   const cluster = new OperatedCluster();
   await restore(cluster, 'primitive web systemd:web');
   expect(await restore(cluster, 'primitive web systemd:web')).toBeUndefined();
-  expect(await restore(cluster, 'primitive shop systemd:shop', { extra: '--prune' })).toContain('Replace the configuration');
+  expect(await restore(cluster, 'primitive shop systemd:shop', { extra: '--prune' })).toContain(
+    'Replace the configuration',
+  );
   expect(await restore(cluster, 'primitive shop systemd:shop', { flags: '--dry-run' })).toBeUndefined();
   expect(cluster.configuration).not.toContain('shop');
   expect(await restore(cluster, 'primitive shop systemd:shop', { flags: '--force' })).toContain('the file omits web');
@@ -102,7 +104,7 @@ test('a backup from before access control was enabled does not turn it off', asy
   await restore(cluster, 'primitive web systemd:web');
   const rules = 'role viewer read cib\nacl_target alice viewer\nproperty enable-acl=true';
   expect(await cluster.shell('configure load update -', rules)).toBeUndefined();
-  expect(await restore(cluster, 'primitive shop systemd:shop', { flags: '--force' })).toBeUndefined();
+  expect(await restore(cluster, 'primitive shop systemd:shop', { flags: '--force', extra: '--prune' })).toBeUndefined();
   expect(cluster.configuration).toContain('primitive shop');
   expect(cluster.configuration).toContain('enable-acl=true');
   expect(cluster.configuration).toContain('acl_target alice');

@@ -63,20 +63,19 @@ test('cluster stop waits for a run on the last node too', async () => {
   expect(await cluster.shell('--wait=1s cluster stop')).toContain('would interrupt the run of the job payroll on n1');
 });
 
-test.for([
-  'crm_standby -N n2 -v on',
-  'crm_standby -N n2 -v on -l reboot',
-  'crm_resource --ban -r payroll -N n2',
-])('"%s" waits until the run has ended', async (line) => {
-  const { cluster, store } = await whileRunning();
-  const call = cluster.tool(line);
-  const endsAt = cluster.nodes.now() + 3000;
-  await expect.poll(() => cluster.nodes.now(), { timeout: 20_000 }).toBeGreaterThan(endsAt);
-  expect(cluster.actions).not.toContain('stop payroll on n2');
-  store('succeeded');
-  expect(await call).toBeUndefined();
-  expect(cluster.actions).toContain('stop payroll on n2');
-});
+test.for(['crm_standby -N n2 -v on', 'crm_standby -N n2 -v on -l reboot', 'crm_resource --ban -r payroll -N n2'])(
+  '"%s" waits until the run has ended',
+  async (line) => {
+    const { cluster, store } = await whileRunning();
+    const call = cluster.tool(line);
+    const endsAt = cluster.nodes.now() + 3000;
+    await expect.poll(() => cluster.nodes.now(), { timeout: 20_000 }).toBeGreaterThan(endsAt);
+    expect(cluster.actions).not.toContain('stop payroll on n2');
+    store('succeeded');
+    expect(await call).toBeUndefined();
+    expect(cluster.actions).toContain('stop payroll on n2');
+  },
+);
 
 test.for([
   ['crm_resource --ban -r payroll -N n2 --force', ''],
@@ -91,7 +90,11 @@ test('a tool is refused if the run does not end', async () => {
   const { cluster } = await whileRunning();
   const backend = { ...new OneNode().backend, node: cluster.nodes.node('n1') };
   const call = { program: 'crm_standby', readsAll: true, signal: new AbortController().signal };
-  const answer = (values: Record<string, string>) => awaitRunsBefore(backend, { type: 'setAttributes', node: 'n2', values }, call, 1);
-  expect(await answer({ standby: 'on' })).toMatchObject({ code: 'refused', message: expect.stringContaining('job payroll on n2') });
+  const answer = (values: Record<string, string>) =>
+    awaitRunsBefore(backend, { type: 'setAttributes', node: 'n2', values }, call, 1);
+  expect(await answer({ standby: 'on' })).toMatchObject({
+    code: 'refused',
+    message: expect.stringContaining('job payroll on n2'),
+  });
   expect([await answer({ standby: 'off' }), await answer({ '#health-disk': 'red' })]).toEqual([undefined, undefined]);
 });

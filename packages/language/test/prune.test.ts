@@ -1,6 +1,7 @@
 /** What a file may omit without `--prune`. */
 import { emptyConfiguration } from '@systole/cib';
 import { expect, test } from 'vitest';
+import { omittedServices } from '../src/draft/prune.ts';
 import { Session } from '../src/session.ts';
 
 const web = 'primitive web Dummy\n';
@@ -16,7 +17,12 @@ test('a file may omit a constraint, and replace a fence device', () => {
   expect(() => load(web + device('new'))).not.toThrow();
 });
 
-test('a file may not omit a service that the same session has added, or the last fence device', () => {
+test('a file may not omit a service that the same session has added', () => {
   expect(() => load(device('old'))).toThrow('the file omits web;');
-  expect(() => load(web)).toThrow('the file omits old;');
+});
+
+test('the last fence device counts as a service', () => {
+  const session = new Session(emptyConfiguration, { readFile: () => '' });
+  session.run(device('old'), 'test');
+  expect(omittedServices(session.draft.finish(), emptyConfiguration)).toEqual(['old']);
 });

@@ -37,7 +37,8 @@ export class VirtualNodes {
   /** `message_max` of the nodes that start from now on. */
   messageBytesMax = 1_048_576;
   /** The exit code of an agent's action; undefined: it hangs. */
-  runAgent: (node: string, action: string, resource: string) => number | undefined = () => undefined;
+  runAgent: (node: string, action: string, resource: string, argv?: readonly string[]) => number | undefined = () =>
+    undefined;
   /** How long an agent's action takes. */
   agentMs = 0;
   /** The wall clock at the start, in milliseconds since the Unix epoch. */
@@ -183,7 +184,7 @@ export class VirtualNodes {
   }
 
   #execute(machine: Machine, { id, argv, environment }: Extract<NodeEffect, { type: 'startProcess' }>): void {
-    const code = this.runAgent(machine.name, argv.at(-1) ?? '', environment['OCF_RESOURCE_INSTANCE'] ?? '');
+    const code = this.runAgent(machine.name, argv.at(-1) ?? '', environment['OCF_RESOURCE_INSTANCE'] ?? '', argv);
     if (code === undefined) return;
     const ended = { id, outcome: { type: 'exited', code }, stdout: '', stderr: '' } as const;
     this.#later(machine, { type: 'processEnded', ...ended, startedAt: this.wall(), durationMs: 5 }, this.agentMs);

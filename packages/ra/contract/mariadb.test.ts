@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { run, tryRun } from '../../../test/lab/command.ts';
 import { skipIf } from '../../../test/support/needs.ts';
+import { accounts, passwordFor } from '../agents/mariadb/accounts.ts';
 import { a, b, c, hasMariadb, Servers } from './mariadb-servers.ts';
 
 const stopping = (node: string) => ({ notify_stop_uname: node });
@@ -134,5 +135,34 @@ describe('MariaDB servers', { ...skipIf(hasMariadb.unmet), timeout: 300_000 }, (
     await fill(b);
     expect(await servers.act(b, 'monitor')).toEqual({ code: 191, reason: `unavailable: ${full(b)}` });
     expect(await servers.rows(b)).toBe(3);
+  });
+
+  test('reveal no password in their arguments, the attributes, the log, or a file that other users can read', async () => {
+    const servers = await Servers.replicating([a, b]);
+    const passwords = (Object.keys(accounts) as (keyof typeof accounts)[]).map((one) => passwordFor(one, 'secret'));
+    const readable = await run([
+      'find',
+      servers.work,
+      '-type',
+      'd',
+      '!',
+      '-perm',
+      '-o=x',
+      '-prune',
+      '-o',
+      '-type',
+      'f',
+      '-perm',
+      '-o=r',
+      '-print',
+    ]);
+    const paths = [
+      ...readable.split('\n').filter((path) => path !== ''),
+      ...[a, b].map((node) => `/proc/${Number.parseInt(servers.processOf(node), 10)}/cmdline`),
+    ];
+    expect(paths.length).toBeGreaterThan(2);
+    const reveals = (text: string): boolean => passwords.some((one) => text.includes(one));
+    expect(paths.filter((path) => reveals(readFileSync(path, 'latin1')))).toEqual([]);
+    expect(servers.log.filter(reveals)).toEqual([]);
   });
 });

@@ -128,7 +128,10 @@ describe('a deploy', () => {
     const failing = withProcedure(begun, withProgress({ ...procedure, data }, progress));
     const move = new Driver('n1', kinds).next({ cib: failing, present, remaining: [], addressOf: String });
     const after = move !== undefined && 'cib' in move ? move.cib : expect.unreachable();
-    expect([after.configuration === begun.configuration, progressOf(procedureIn(after))?.awaited]).toEqual([false, undefined]);
+    expect([after.configuration === begun.configuration, progressOf(procedureIn(after))?.awaited]).toEqual([
+      false,
+      undefined,
+    ]);
     expect(delayed(failing)).toEqual(['payroll']);
   });
 

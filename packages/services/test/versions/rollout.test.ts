@@ -1,5 +1,15 @@
 /** The order of a rollout, and what a node's keeper makes of it. `test/simulation/versions.test.ts` runs both through faults. */
-import { type Cib, nodeFacts, type VersionKind, type VersionReport, versionsOf, withQuorum } from '@systole/cib';
+import {
+  type Cib,
+  nodeFacts,
+  type VersionKind,
+  versionKinds,
+  versionMetaNames,
+  type VersionReport,
+  versionsOf,
+  withQuorum,
+} from '@systole/cib';
+import { plannedChanges } from '@systole/diagnostics/decision/plan';
 import { inject } from '@systole/pe';
 import { stateOf } from '@systole/procedures/services';
 import { expect, test } from 'vitest';
@@ -41,9 +51,25 @@ test('no node installs a version before every online one has stored it, or if on
   expect(decide('files', 0, objection)).toEqual({ code: 'refused', cause: `on ${active}, a file was edited` });
 });
 
-test('the node with the clients goes last', () => {
-  expect(decide('release', 1, base)).toMatchObject({ memory: { turn: standbys[0] } });
-  expect(decide('release', 1, base, standbys)).toMatchObject({ memory: { turn: active } });
+test.for(versionKinds)('the node with the clients gets the %s last', (kind) => {
+  expect(decide(kind, 1, base)).toMatchObject({ memory: { turn: standbys[0] } });
+  expect(decide(kind, 1, base, standbys)).toMatchObject({ memory: { turn: active } });
+});
+
+test.for(versionKinds)('a service starts only on a node that has its current %s', (kind) => {
+  const meta = `systole-files=/etc/wiki ${versionMetaNames[kind]}=${version}`;
+  const stopped = cluster([fence]);
+  const cib = { ...stopped, configuration: cluster([fence, `primitive wiki systemd:wiki meta ${meta}`]).configuration };
+  const outdated = withFact(cib, planned, JSON.stringify({ [kind]: { state: 'ready', version: current } }));
+  const startsIn = (one: Cib) =>
+    plannedChanges(one, present).flatMap(({ rsc, to, blocked }) =>
+      rsc === 'wiki' && blocked !== true ? (to ?? []) : [],
+    );
+  expect(startsIn(outdated)).toEqual([]);
+  for (const node of planned)
+    expect(startsIn(withFact(outdated, [node], JSON.stringify({ [kind]: { state: 'ready', version } })))).toEqual([
+      node,
+    ]);
 });
 
 test('a node that is lost in its turn fails a deploy, but not a publish', () => {

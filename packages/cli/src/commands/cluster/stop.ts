@@ -39,7 +39,11 @@ export async function stop(context: Context): Promise<void> {
   if (!(await confirmDeparture(context, report.node, 'stop', prompt))) return;
   const { node } = report;
   // A run also ends with the last node, and may have begun during the prompt.
-  if (report.jobs !== undefined) await execute(context, awaitRuns(startRun(context), (cib) => runsOn(cib, node)));
+  if (report.jobs !== undefined)
+    await execute(
+      context,
+      awaitRuns(startRun(context), (cib) => runsOn(cib, node)),
+    );
   const { waitMs } = context.options;
   if (waitMs === undefined) {
     await context.client.shutDown();

@@ -29,7 +29,8 @@ async function interruptedBy(backend: Backend, request: NodeRequest, program: st
   if (!plannedPrograms.has(program) && !(origin?.type === 'attribute' && origin.name === 'standby')) return [];
   const after = applyChange(cib, change);
   // DRBD suspends its writes until its handler has added this constraint.
-  if (!after.ok || outdatedCopies(after.value.configuration).length > outdatedCopies(cib.configuration).length) return [];
+  if (!after.ok || outdatedCopies(after.value.configuration).length > outdatedCopies(cib.configuration).length)
+    return [];
   const forecast = await askNow(backend, { type: 'forecast', change }, 'systole --dry-run …');
   // Without a prediction, any run may be affected.
   return (forecast.ok ? (forecast.value.runs ?? []) : currentRuns(cib)).map(({ id }) => id);
@@ -48,5 +49,9 @@ export async function awaitRunsBefore(
   if (await untilTrue(backend, () => left().length === 0, timeoutMs, signal)) return undefined;
   const runs = readsAll ? listed(left().map(describeCurrentRun)) : 'the run of a job';
   const force = plannedPrograms.has(program) ? '--force' : 'systole --force node standby';
-  return { ok: false, code: 'refused', message: `this would interrupt ${runs}. Try again when it has ended, or use ${force}` };
+  return {
+    ok: false,
+    code: 'refused',
+    message: `this would interrupt ${runs}. Try again when it has ended, or use ${force}`,
+  };
 }

@@ -20,7 +20,12 @@ export function untilIdle(
   return untilTrue(backend, isDone, timeoutMs, signal);
 }
 
-export async function untilTrue({ afterTurn }: Backend, isDone: () => boolean, timeoutMs: number, signal: AbortSignal): Promise<boolean> {
+export async function untilTrue(
+  { afterTurn }: Backend,
+  isDone: () => boolean,
+  timeoutMs: number,
+  signal: AbortSignal,
+): Promise<boolean> {
   if (isDone()) return true;
   const done = Promise.withResolvers<boolean>();
   const stop = afterTurn(() => {

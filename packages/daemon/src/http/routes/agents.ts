@@ -105,7 +105,8 @@ async function answered(
   const toolCall = { program: call.value.program, readsAll: !access.isBound, signal };
   const output = await withAdmissionWarnings(
     async (request) =>
-      (instance === '' ? await awaitRunsBefore(backend, request, toolCall) : undefined) ?? (await access.request(request)),
+      (instance === '' ? await awaitRunsBefore(backend, request, toolCall) : undefined) ??
+      (await access.request(request)),
     (request) => runAgentCommand(call.value, contextWith(request)),
   );
   return { ok: true, value: encodeOutput(output) };
