@@ -48,10 +48,16 @@ type Prepared = Awaited<ReturnType<typeof prepared>>;
 test.for<readonly [string, (given: Prepared) => Promise<unknown>]>([
   ['apply of a file without state', ({ cluster }) => cluster.shell('apply --prune -', definitions)],
   ['apply of a saved file', ({ cluster, files }) => cluster.shell('apply --prune -', files.text)],
-  ['load replace of a file without state', ({ cluster }) => cluster.shell('configure load replace -', definitions)],
-  ['load replace of a saved file', ({ cluster, files }) => cluster.shell('configure load replace -', files.text)],
-  ['load push of a saved file', ({ cluster, files }) => cluster.shell('configure load push -', files.text)],
-  ['cib import', ({ cluster, files }) => cluster.shell('cib import -', files.xml)],
+  [
+    'load replace of a file without state',
+    ({ cluster }) => cluster.shell('configure load replace - --prune', definitions),
+  ],
+  [
+    'load replace of a saved file',
+    ({ cluster, files }) => cluster.shell('configure load replace - --prune', files.text),
+  ],
+  ['load push of a saved file', ({ cluster, files }) => cluster.shell('configure load push - --prune', files.text)],
+  ['cib import', ({ cluster, files }) => cluster.shell('cib import - --prune', files.xml)],
   ['configure undo', ({ cluster }) => cluster.shell('configure undo')],
   ['history restore', ({ cluster, epoch }) => cluster.shell(`history restore ${epoch}`)],
   ["the console's undo", ({ cluster, epoch }) => cluster.console({ undo: epoch })],

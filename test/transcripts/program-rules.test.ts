@@ -92,7 +92,7 @@ describe.for(samples)('a %s', ([, adding]) => {
     nodes.failsToStart = () => true;
     // The driver of units gets the unit's name after the action.
     const { runAgent } = nodes.nodes;
-    nodes.nodes.runAgent = (node, last, instance, argv = []) => runAgent(node, argv[1] ?? last, instance);
+    nodes.nodes.runAgent = (node, last, instance, argv = []) => runAgent(node, argv[1] ?? last, instance || last);
     expect(await nodes.shell('--force --wait apply -', file)).toMatch(/shop.*(?:fail|not running|stopped)/s);
     expect(nodes.actions.join()).toContain('start shop');
   });

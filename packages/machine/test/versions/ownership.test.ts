@@ -115,6 +115,14 @@ test('lost files are reported, are not published, and return only with --force',
   expect(await own.sh('cat etc/app/conf etc/app/key')).toBe('2\nk');
 });
 
+test('directories without their files count as lost', async () => {
+  await using own = await machine();
+  await own.sh('mkdir etc/app/a etc/app/b etc/app/c');
+  const { version } = await own.publish();
+  await own.sh('find etc/app ! -type d -delete');
+  expect(await findDrift(own.state, version)).toHaveProperty('loss');
+});
+
 test('a version names the last ones before it, and any of them can be restored', async () => {
   await using own = await machine();
   const versions: string[] = [];

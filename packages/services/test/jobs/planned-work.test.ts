@@ -135,6 +135,11 @@ describe('a deploy', () => {
     expect(delayed(failing)).toEqual(['payroll']);
   });
 
+  test('that has failed, and waits for the operator, delays no run', () => {
+    const waiting = deploying('site');
+    expect(delayed(withProcedure(waiting, { ...procedureIn(waiting), failure: 'a step has failed' }))).toEqual([]);
+  });
+
   test('that has stalled delays no run', () => {
     expect(delayed(deploying('site'), 7_200_000)).toEqual([]);
   });

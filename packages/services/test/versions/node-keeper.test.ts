@@ -120,3 +120,10 @@ test.for<readonly [string, readonly (VersionReport | undefined)[], readonly stri
   }, base);
   expect(nodes.filter((node) => adoptionsDue(cib, node).length > 0)).toEqual(expected);
 });
+
+test('after a restart, the stored record of a release is still that of a release, which is tested', () => {
+  const statement = `primitive wiki systemd:wiki meta systole-release=${version}`;
+  const cib = { ...base, configuration: cluster([fence, statement]).configuration };
+  const { all } = settle(new NodeKeeper(active, { 'wiki release': { version: 'bbbbbbbbbbbb' } }), cib);
+  expect(all.map(({ action }) => action.type)).toEqual(['fetch', 'install', 'test']);
+});
