@@ -187,7 +187,7 @@ export { statesIn } from './configuration/agent-state.ts';
 export * from './configuration/floating-addresses.ts';
 export * from './configuration/certificates.ts';
 export * from './configuration/local-data.ts';
-export * from './configuration/unfinished-once.ts';
+export * from './changes/unfinished-once.ts';
 export * from './configuration/versions.ts';
 export * from './configuration/reachability.ts';
 export * from './configuration/constraint-purpose.ts';

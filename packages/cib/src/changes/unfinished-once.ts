@@ -3,7 +3,7 @@
  * it when the command's result is known. Otherwise it stays, however the deploy ends, until the operator has decided.
  */
 import { sh } from '@systole/kernel';
-import { hasEnded, procedureOfRun } from '../changes/turn.ts';
+import { hasEnded, procedureOfRun } from './turn.ts';
 import type { Cib } from '../model/cib.ts';
 import type { Resource } from '../model/resources.ts';
 import { unconditionalValues } from '../options/read.ts';
