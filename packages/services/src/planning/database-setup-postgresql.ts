@@ -19,10 +19,10 @@ import { askServers, type Reply } from './database-survey.ts';
 type Question = PostgresqlSurveyRequest['question'];
 type Details = Pick<PostgresqlSurveyRequest, 'cluster' | 'networks' | 'tablespaces'>;
 type Server = Pick<Database, 'resource' | 'parameters'>;
-type Asker = Pick<Planner, 'random'>;
+type Caller = Pick<Planner, 'random'>;
 
 function ask<Asked extends Question>(
-  { random }: Asker,
+  { random }: Caller,
   { resource, parameters }: Server,
   [question, nodes]: readonly [Asked, readonly string[]],
   details: Details = {},
@@ -33,7 +33,7 @@ function ask<Asked extends Question>(
 
 /** @throws SystoleError `refused` if the node does not answer. */
 function* askOne<Asked extends Question>(
-  planner: Asker,
+  planner: Caller,
   database: Server,
   [question, node]: readonly [Asked, string],
   details?: Details,
@@ -44,8 +44,8 @@ function* askOne<Asked extends Question>(
 }
 
 /** The major version of the primary. */
-export function* versionOn(asker: Asker, server: Server, node: string): Planning<number> {
-  const { primary } = yield* askOne(asker, server, ['member', node]);
+export function* versionOn(caller: Caller, server: Server, node: string): Planning<number> {
+  const { primary } = yield* askOne(caller, server, ['member', node]);
   if (primary === undefined) throw refused(`${node} is no longer the primary; see "systole status"`);
   return primary.version;
 }
@@ -96,9 +96,9 @@ function* runningPrimary(planner: Planner, database: Database, node: string): Pl
 }
 
 /** The rules of the primary or, without one, of any server that answers. */
-function* rulesOf(asker: Asker, database: Database, primary: string | undefined): Planning<string | undefined> {
+function* rulesOf(caller: Caller, database: Database, primary: string | undefined): Planning<string | undefined> {
   const nodes = primary === undefined ? nodesOf(database.definition) : [primary];
-  const answers = (yield* ask(asker, database, ['member', nodes])).flatMap(({ answer }) => answer ?? []);
+  const answers = (yield* ask(caller, database, ['member', nodes])).flatMap(({ answer }) => answer ?? []);
   return (answers.find((one) => one.primary !== undefined) ?? answers[0])?.hba;
 }
 
@@ -173,8 +173,8 @@ export const postgresqlSetup: Setup = {
     return wanted.length === 0 ? request : { ...request, definition: { ...others, allow: [...omitted, ...wanted] } };
   },
 
-  *unstated(asker, database) {
-    const hba = yield* rulesOf(asker, database, undefined);
+  *unstated(caller, database) {
+    const hba = yield* rulesOf(caller, database, undefined);
     const isStated = database.definition.allow !== undefined;
     if (hba === undefined)
       return { options: {}, omissions: isStated ? [] : ['the networks of its clients, because no server answered'] };

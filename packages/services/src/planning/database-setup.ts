@@ -53,7 +53,7 @@ export interface Setup {
   ) => Planning<ServiceRequest>;
   /** For an export: the options that only its servers know, and what no option can express. */
   readonly unstated?: (
-    asker: Pick<Planner, 'random'>,
+    caller: Pick<Planner, 'random'>,
     database: Database,
   ) => Planning<{ readonly options: Definition; readonly omissions: readonly string[] }>;
 }

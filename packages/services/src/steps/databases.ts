@@ -1,6 +1,7 @@
 /** The steps that add a database, or change its nodes or its replication. The agents copy the data afterwards. */
 import { type Change, type Cib, copyKeepersOf, copyRecordOf, withCopyRecord, withFirstCopy } from '@systole/cib';
 import type { Draft } from '@systole/language/draft/draft';
+import { withValue } from '@systole/language/model/values';
 import type { ServerHandover } from '@systole/procedures/database-task';
 import { announced, applying, type Step, stopAndRemove } from '@systole/procedures/driven-steps';
 import type { Task } from '@systole/procedures/task';
@@ -60,9 +61,11 @@ export function handoverSteps({ node, tasks, restore }: Handover): readonly Step
   return tasks.map((one, index) => announced({ ...one, ...limits, ...(index === 0 && { undo }) }));
 }
 
-function removeDatabase(draft: Draft, { ids, properties }: Creation): void {
+function removeDatabase(draft: Draft, resource: string, { ids, properties }: Creation): void {
   removeService(draft, ids);
   for (const item of draft.items) {
+    // An agent notes there since when its primary has had no standby.
+    if (item.kind === 'node') draft.update(withValue(item, 'attributes', `${resource}-alone-since`, undefined));
     if (item.kind !== 'options') continue;
     const pairs = item.value.pairs.filter(({ name = '' }) => !properties.includes(name));
     if (pairs.length === item.value.pairs.length) continue;
@@ -80,7 +83,7 @@ export function creationSteps(
   const removal = stopAndRemove({
     resources: tops,
     primitives: [resource, ...addresses],
-    remove: (draft) => removeDatabase(draft, creation),
+    remove: (draft) => removeDatabase(draft, resource, creation),
   });
   const restore = (cib: Cib): Cib => withCopyRecord(cib, resource, record?.former ?? emptyCopyRecord);
   return [
