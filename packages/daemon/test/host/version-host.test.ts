@@ -64,7 +64,7 @@ function member(state: string, cib: Cib) {
 const until = (host: VersionHost, isDone: () => boolean) =>
   expect
     .poll(() => {
-      for (const check of host.periodicChecks) if (check.isNeeded?.() !== false) check.run();
+      for (const check of host.periodicChecks) if (check.isNeeded()) check.run();
       return isDone();
     }, poll)
     .toBe(true);
