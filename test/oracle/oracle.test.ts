@@ -9,7 +9,7 @@ import { tryExperiment } from './trial.ts';
 /** Experiments that have revealed a fault in the engine. */
 const revealing = [
   10, 20, 26, 31, 56, 86, 114, 241, 303, 429, 611, 644, 771, 853, 894, 929, 1030, 1099, 1396, 1556, 1725, 1813, 2004,
-  2736, 2783, 3100, 3295, 4273, 4594, 6269, 7238, 9665, 10_552, 727_803_695,
+  2736, 2783, 3100, 3295, 4273, 4594, 6269, 7238, 9665, 10_552, 727_803_601, 727_803_695,
 ];
 const sample = (length: number): readonly number[] => Array.from({ length }, (_, index) => 100_001 + index);
 

@@ -1,7 +1,14 @@
 /** The second half of colocation: a primary chooses a node that also suits the resources that will follow it. */
 import { addScores, INFINITY, type Score } from '@systole/cib';
 import { append } from '../graph/lists.ts';
-import { type Instance, isReplicated, type Node, none } from '../observe/cluster-state.ts';
+import {
+  type Instance,
+  isReplicated,
+  type Node,
+  none,
+  type PrimitiveInstance,
+  primitivesOf,
+} from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
 import { affectsNodes, followerOf, isMandatory, leadOf, type Link } from './links.ts';
 import type { Place } from './placement.ts';
@@ -70,7 +77,7 @@ export function considerDependents(
     if (repeated?.granted.every(isNeutral) === true) continue;
     const wish = repeated?.granted ?? wishOfDependent(context, link, weight);
     const next = grant(context, scores, link, wish);
-    if (next === undefined || evictsReplica(primary, links[root.followed - 1], next)) continue;
+    if (next === undefined || evictsReplica(primary, links[root.followed - 1], next, wish)) continue;
     scores = next;
     const looseLinks = step.looseLinks + Number(link.score < INFINITY || link.nodeAttribute !== '#uname');
     const further = repeated === undefined && looseLinks < looseLinksMax ? onward(resource) : none;
@@ -84,13 +91,19 @@ export function considerDependents(
   return scores;
 }
 
-/** A dependent that avoids only the promoted role can share a node with an unpromoted instance, so that one may stay. */
-const evictsReplica = (primary: Instance, link: Link | undefined, scores: ScoreSheet): boolean =>
-  link?.primaryRole === 'Promoted' &&
-  link.score < 0 &&
-  primary.kind === 'primitive' &&
-  primary.role === 'Unpromoted' &&
-  primary.activeNodes.some((node) => scores.on(node) <= -INFINITY);
+/**
+ * An unpromoted instance may stay for a dependent that avoids only the promoted role, because they can share a node. It may also stay
+ * for one that follows that role, and is content with the present primary.
+ */
+function evictsReplica(primary: Instance, link: Link | undefined, scores: ScoreSheet, wish: readonly Score[]): boolean {
+  if (link?.primaryRole !== 'Promoted' || primary.kind !== 'primitive' || primary.role !== 'Unpromoted') return false;
+  const suits = ({ role, isFailed, activeNodes }: PrimitiveInstance): boolean =>
+    role === 'Promoted' && !isFailed && activeNodes.every(({ index }) => (wish[index] ?? 0) >= 0);
+  return (
+    primary.activeNodes.some((node) => scores.on(node) <= -INFINITY) &&
+    (link.score < 0 || primitivesOf(link.primary).some(suits))
+  );
+}
 
 const stepWithWeight = (steps: readonly Step[], weight: number): Step | undefined =>
   steps.find((step) => step.weight === weight);
