@@ -33,7 +33,7 @@ import { type Definition, serviceOptions, withOptions } from './options.ts';
 import type { SurveyedProgram } from './preflight.ts';
 import { isSameIp, isSameProgram, programsOf, targetOf } from './programs.ts';
 import type { ServiceRequest } from './request.ts';
-import { definitionOf, loadService } from './stored.ts';
+import { definitionOf, type LoadedService, loadService } from './stored.ts';
 import { describeOutside, nodesWithData, outsideCopies } from './unit-installation.ts';
 
 /** For probes and the address, in addition to the service's own timeouts. */
@@ -77,10 +77,14 @@ export function stagesOf(before: Configuration, request: ServiceRequest, program
   return stages;
 }
 
+/** The schedule of a timer changes without any option. */
+const withTimerSchedule = ({ current, facts: { servers } }: LoadedService): Definition =>
+  servers[0]?.timer === undefined ? current : { ...current, schedule: servers[0].timer.schedule };
+
 /** How the options of a service differ. If the resources had the new values already, only the stored definitions do. */
 export function changesOf(before: Configuration, after: Configuration, name: string): readonly Difference[] {
   const [old, now] = [loadService(before, serviceNamed(before, name)), loadService(after, serviceNamed(after, name))];
-  const changes = differences(old.current, now.current);
+  const changes = differences(withTimerSchedule(old), withTimerSchedule(now));
   return changes.length > 0 ? changes : differences(old.stored, now.stored);
 }
 

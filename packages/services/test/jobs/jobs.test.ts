@@ -5,7 +5,8 @@ import { jobFindings } from '@systole/diagnostics/findings/jobs';
 import { describe, expect, test } from 'vitest';
 import { configured } from '../../../cli/test/support.ts';
 import { withChangedService } from '../../src/definition/apply.ts';
-import { stagesOf } from '../../src/definition/change-plan.ts';
+import { changesOf, stagesOf } from '../../src/definition/change-plan.ts';
+import { describeDifference } from '../../src/definition/differences.ts';
 import { manualEdits } from '../../src/definition/manual-edits.ts';
 import { needNoDependents } from '../../src/definition/removal.ts';
 import { wholeRequest } from '../../src/definition/request.ts';
@@ -93,6 +94,9 @@ describe('a calendar timer', () => {
     expect(jobsOf(after(configuration, '--shared-data'))).toMatchObject([{ schedule: 'daily' }]);
     expect(jobsOf(after(configuration, '--unit report.timer'))).toMatchObject([{ schedule: 'weekly' }]);
     expect(after(configuration, '--unit report.timer', timers('daily'))).toBe(configuration);
+    expect(
+      changesOf(configuration, after(configuration, '--unit report.timer'), 'report').map(describeDifference),
+    ).toEqual([expect.stringMatching(/schedule.*daily.*weekly/)]);
     const observed = added(service(line)).configuration;
     expect(jobsOf(after(observed, '--unit report.timer'))).toMatchObject([{ schedule: 'weekly' }]);
   });
