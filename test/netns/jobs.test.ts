@@ -220,7 +220,7 @@ describe('jobs', { ...skipIf(notHere, unmet), timeout: 900_000 }, () => {
     await cluster.configure('property fencing-enabled=false');
     await must('systole service add bill --unit bill.timer --no-data');
     expect(await each('systemctl is-active bill.timer')).toEqual(['inactive', 'inactive']);
-    await must('systole configure undo');
+    await must('systole --wait configure undo');
     expect((await each('systemctl is-enabled bill.timer')).toSorted()).toEqual(['disabled', 'enabled']);
 
     await must('systole --wait service add bill --unit bill.timer --no-data');
@@ -229,7 +229,7 @@ describe('jobs', { ...skipIf(notHere, unmet), timeout: 900_000 }, () => {
     await must('systole service set bill --unit bill.timer');
     await expect.poll(() => must('systole --json service show bill'), poll).not.toContain('2098');
     const next = async (): Promise<number> =>
-      (JSON.parse(await must('systole --json status || true')) as StatusReport).jobs?.[0]?.next ?? Infinity;
+      (JSON.parse(await must('systole --json status 2>/dev/null || true')) as StatusReport).jobs?.[0]?.next ?? Infinity;
     await expect.poll(async () => (await next()) < Date.now() / 1000, poll).toBe(true);
     expect(await runs()).toBe('');
     await must('systole --wait service start bill');

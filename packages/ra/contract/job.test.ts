@@ -133,5 +133,7 @@ describe('the job agent', { ...skipIf(needs('systemd-analyze', 'flock').unmet), 
 
   test('rejects a schedule that systemd does not know', async () => {
     expect(await act('validate-all', { command: 'true', schedule: '0 3 * * *' })).toMatchObject({ exitCode: 6 });
+    expect(await act('validate-all', { command: 'true', schedule: 'daily; never' })).toMatchObject({ exitCode: 6 });
+    expect(await act('validate-all', { command: 'true', schedule: 'daily; Mon 03:00' })).toMatchObject({ exitCode: 0 });
   });
 });
