@@ -9,7 +9,9 @@ import {
   type RequestOutcome,
   routes,
 } from '@systole/api';
+import { diff } from '@systole/cib';
 import { version } from '@systole/kernel/version';
+import { editByLines } from '@systole/language/edits/line';
 import { fromConfiguration } from '@systole/language/model/items';
 import { printItems } from '@systole/language/print/print';
 import { expect, vi } from 'vitest';
@@ -176,6 +178,14 @@ export class OperatedCluster {
     const response = await this.#whileTimePasses(Promise.resolve(this.#api.request(routes.runTool.path, request)));
     const text = await response.text();
     return /^x 0$/m.test(text) ? undefined : text;
+  }
+
+  /** Edits the configuration as another operator would, while a command is running. */
+  edit(line: string): void {
+    const { cib } = this.nodes.node('n1');
+    const { draft } = editByLines(cib, [line], { now: this.nodes.wall(), node: 'n1', nodes: [], resources: [] });
+    const change = diff(cib, { ...cib, configuration: draft.finish() });
+    expect(this.nodes.ask('n1', { type: 'change', change, user: 'other', command: line }).ok).toBe(true);
   }
 
   get configuration(): string {

@@ -60,8 +60,10 @@ test('the API answers when its procedure has begun, and the console previews and
     runId: expect.any(String),
   });
   const draft = { act: 'remove', service: 'shop' } as const;
-  expect((await cluster.post<Plan>(consoleRoutes.plan, draft)).error).toBeUndefined();
-  expect(await cluster.shell('service set shop --env A=1')).toBeUndefined();
+  // The same command waits for that procedure, and then has nothing to do.
+  expect(await cluster.shell('service add shop --command run --no-data --check true')).toBeUndefined();
+  expect(cluster.output.out).toBe('shop already exists with these settings; nothing to change\n');
+  expect((await cluster.post<Plan>(consoleRoutes.plan, draft)).dryRun).toContain('stop shop');
   expect(await cluster.consoleOutcome(draft)).toMatchObject({
     isFulfilled: true,
     answer: 'shop was stopped and removed.',
@@ -80,4 +82,20 @@ test('on a terminal, the questions of a plan are asked before anything changes',
   cluster.answers.push('no');
   expect(await cluster.shell('service remove shop')).toBeUndefined();
   expect([cluster.output.out, cluster.running.size]).toEqual(['', 1]);
+});
+
+test('a change fails without a rollback if its option has another value at the end', async () => {
+  const cluster = await unfenced();
+  expect(await cluster.shell('service add shop --command run --no-data --check true --user first')).toBeUndefined();
+  const userOf = () => definitionOf(cluster.nodes.node('n1').cib.configuration, 'shop').user;
+  cluster.beforeRequest = () =>
+    userOf() === 'second' ? cluster.edit('resource param shop-server set user third') : undefined;
+  expect(await cluster.shell('service set shop --user second --env A=1')).toMatch(
+    /^shop differs from its new definition.*\n {2}--user: second → third\nNothing was rolled back/,
+  );
+  expect([userOf(), valueOf(cluster, 'shop'), cluster.running.size]).toEqual(['third', '1', 1]);
+  expect(cluster.nodes.node('n1').cib.status.procedure).toBeUndefined();
+  expect(cluster.nodes.node('n1').cib.status.outcomes).toMatchObject([
+    { result: 'failed', reasonCode: 'definition-differs' },
+  ]);
 });

@@ -86,6 +86,8 @@ export type Step<Memory = object> = Action<Memory> & {
   readonly isAnnounced?: true;
   /** Its `undo` only stops it, so the procedure has failed instead of being rolled back. */
   readonly isIrreversible?: true;
+  /** It is the last step, and only judges the result. If it fails, so does the procedure, but nothing is rolled back. */
+  readonly isVerdict?: true;
   /** Collects evidence if this step has failed, before the rollback destroys it. */
   readonly explain?: Action<Memory>;
   readonly ban?: Ban;

@@ -25,6 +25,8 @@ export const reasonCodes = {
   notStarted: 'not-started',
   /** The `--once` command of a deploy may have run partly. */
   onceInterrupted: 'once-interrupted',
+  /** A procedure has run all its steps, but its service does not have the definition that was requested. */
+  definitionDiffers: 'definition-differs',
 } as const;
 
 export const reasonCodeOf = ({ other }: OperationRecord): string | undefined => other?.[reasonCodeName];

@@ -13,7 +13,7 @@ import type { TaskRunner } from '@systole/machine/task-runner';
 import { isDriven, isForced, progressOf } from '@systole/procedures/driven-record';
 import type { Situation } from '@systole/procedures/driven-steps';
 import { Driver, isRefusal, stepOrigin } from '@systole/procedures/driven/driver';
-import { kinds } from '@systole/services/steps/kinds';
+import { verifiedKinds } from '@systole/services/execution/verified-kinds';
 import { nodeAddresses } from '@systole/status/membership';
 import type { PeriodicCheck } from '../host/runtime/periodic-check.ts';
 import type { Backend } from '../http/request/backend.ts';
@@ -75,7 +75,7 @@ export function procedureDriver(
       change: diff(cib, next.cib),
       user: procedure.user,
       command: `${procedure.command}: ${procedure.step}`.slice(0, 4000),
-      origin: stepOrigin(procedure, kinds) ?? { type: 'other' },
+      origin: stepOrigin(procedure, verifiedKinds) ?? { type: 'other' },
       ...(isForced(procedure) && { override: 'force' }),
     });
     if (answer.ok && after !== undefined) recordResult(after);
@@ -105,7 +105,7 @@ export function procedureDriver(
     const situation = { cib: withQuorum(node.cib, true), present: { now: wall(), timeZone }, remaining, addressOf };
     for (const procedure of procedures) {
       const own = runs.getOrInsertComputed(procedure.runId, () => ({
-        driver: new Driver(node.self, kinds),
+        driver: new Driver(node.self, verifiedKinds),
         isWaiting: false,
         retryAt: 0,
       }));

@@ -120,11 +120,12 @@ export function advance(
 
   const ban = banOf(steps);
   const isBanHarmful = ban !== undefined && !canRunServices(ban.node, state);
-  const mayRollBack = rollback === undefined && data?.['remains'] === undefined;
+  const isVerdict = steps[position]?.isVerdict === true;
+  const mayRollBack = rollback === undefined && data?.['remains'] === undefined && !isVerdict;
   const moveTo = (next: Progress, base = cib, text?: string): Next => {
     invariant(next.position >= position, 'a finished step is not repeated');
     if (rollback === undefined)
-      invariant(next.rollback === undefined || mayRollBack, 'no rollback follows the point of no return');
+      invariant(next.rollback === undefined || mayRollBack || isVerdict, 'no rollback follows the point of no return');
     else
       invariant(
         next.position === position && (next.rollback?.undone ?? -1) >= rollback.undone,
@@ -152,7 +153,7 @@ export function advance(
 
   const isOverdue = present.now > deadline * 1000 - marginMs;
   const fail = (why: Failure): Next =>
-    mayRollBack
+    mayRollBack || isVerdict
       ? moveTo({ ...resumed, round: 0, warnings: [], rollback: { ...why, undone: 0 } })
       : { key, cib: failProcedure(cib, procedure, why.cause) };
   const commit = (made: Commit<object>): Next => {
@@ -286,6 +287,7 @@ function successorOf(node: string, state: ClusterState): string | undefined {
 
 export function actionAt(steps: readonly Step[], { position, rollback }: Progress): Action | undefined {
   if (rollback === undefined) return steps[position];
+  if (steps[position]?.isVerdict === true) return undefined;
   // An edit that was not committed has changed nothing.
   const begun = steps.filter((step, index) => index < position || (index === position && !('edit' in step)));
   const explain = rollback.node === undefined ? undefined : steps[position]?.explain;
@@ -302,7 +304,10 @@ function entered(
   const action = actionAt(steps, progress);
   const after = (ms: number): number => Math.ceil((now + ms) / 1000);
   const isForward = progress.rollback === undefined;
-  const isUndone = !isForward && steps.some(({ undo, isIrreversible }) => undo !== undefined && !isIrreversible);
+  const isUndone =
+    !isForward &&
+    steps[progress.position]?.isVerdict !== true &&
+    steps.some(({ undo, isIrreversible }) => undo !== undefined && !isIrreversible);
   if (action === undefined) {
     const unsuccessful = isUndone ? 'rolled back' : 'failed';
     const ended = { ...procedure, step: isForward ? 'finished' : unsuccessful, deadline: after(endedMs) };

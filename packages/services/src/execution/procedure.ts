@@ -126,6 +126,7 @@ function* needSuccess(name: string, progress: Progress<ServiceMemory>, { verb, r
     return;
   }
   const { cause, code = 'failed', node, reasonCode } = rollback;
+  if (reasonCode === reasonCodes.definitionDiffers) throw new SystoleError(code, cause);
   const details = reasonCode === reasonCodes.notStarted ? yield* whyNotStarted() : logOf(progress);
   const advice = hints.get(reasonCode === reasonCodes.notAnswering ? reasonCodes.notReady : reasonCode) ?? '';
   const result =

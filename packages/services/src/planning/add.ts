@@ -19,6 +19,7 @@ import type { RolloutPlan } from '../steps/rollout-plan.ts';
 import { withVolume } from '../volume/definition.ts';
 import { describeVolume, onDataNodes, setupOf } from '../volume/plan.ts';
 import { checkService } from './checks.ts';
+import { expecting } from './expected.ts';
 import { createFirstFiles, needNoObjection, replacing } from './first-files.ts';
 import { needDataChoice } from './local-data.ts';
 import { surveyNodes } from './nodes.ts';
@@ -97,12 +98,13 @@ export function* planAdd(planner: Planner, requested: ServiceRequest): Planning<
     name,
     outside,
   );
-  const claim = { kind: 'service-add', node: status.node, command, input: { ...input, rollout } };
+  const expected = expecting(planner, request, final);
+  const claim = { kind: 'service-add', node: status.node, command, input: { ...input, rollout, ...expected } };
   const withData = plan && {
     kind: 'service-replicate',
     node: plan.source.node,
     command,
-    input: { ...setupOf(cib, configuration, plan, outside), rollout },
+    input: { ...setupOf(cib, configuration, plan, outside), rollout, ...expected },
   };
   const restored = outside
     .filter(({ running }) => running.length > 0)

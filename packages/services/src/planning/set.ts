@@ -17,6 +17,7 @@ import { summaryOf } from '../state/summary.ts';
 import type { RolloutPlan } from '../steps/rollout-plan.ts';
 import type { ServiceChange } from '../steps/steps.ts';
 import { checkService } from './checks.ts';
+import { type Expecting, expecting } from './expected.ts';
 import { createFirstFiles, needNoObjection, replacing } from './first-files.ts';
 import { type Effect, effectOfLoading, effectOfReconfiguration } from './interruptions.ts';
 import { surveyNodes } from './nodes.ts';
@@ -29,6 +30,7 @@ import { type NewVolume, planGrowth, planNewVolume, planRepeatedVolume } from '.
 interface OptionsChange {
   readonly input: ServiceChange;
   readonly rollout: RolloutPlan | undefined;
+  readonly expected: Expecting;
   readonly changes: readonly Difference[];
   /** Follows "The command will". */
   readonly summary: string;
@@ -118,18 +120,18 @@ function* planOptions(
     return { text: loading.text, steps: [...reconfiguration.steps, ...loading.steps] };
   };
   const summary = `change ${name}:${indented(changes.map(describeDifference))}${copying}${describeEffects(input)}`;
-  return { input, rollout, changes, summary, effect };
+  return { input, rollout, expected: expecting(planner, request, stages.final), changes, summary, effect };
 }
 
 function ofOptions(planner: Planner, { name, ids }: ServiceParts, change: OptionsChange): ServicePlan {
-  const { input, rollout, changes, summary } = change;
+  const { input, rollout, expected, changes, summary } = change;
   const { text, steps } = planner.isDryRun ? change.effect() : { text: '', steps: [] };
   const facts = { service: name, changed: true, changes };
   const claim = {
     kind: 'service-set',
     node: planner.status.node,
     command: planner.commandLine,
-    input: { ...input, rollout },
+    input: { ...input, rollout, ...expected },
   };
   const report = {
     verb: 'changed',
@@ -174,7 +176,8 @@ function* withNewVolume(
     );
   const { pin: _pin, ...next } = change?.input ?? {};
   const rollout = change?.rollout;
-  const input = { ...setup, ...(change && { next, rollout }) };
+  const expected = change?.expected ?? expecting(planner, rest, after.configuration);
+  const input = { ...setup, ...(change && { next, rollout }), ...expected };
   const claim = { kind: 'service-replicate', node: setup.source.node, command: planner.commandLine, input };
   const all = { service: name, ...facts, ...defined({ changes: change?.changes }) };
   const report = {

@@ -1,4 +1,5 @@
 /** The rules that the planner applies to every command: concurrent changes, nodes that are down, and questions. */
+import type { ServiceSurveyRequest } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { inject } from '@systole/pe';
@@ -8,6 +9,7 @@ import { cluster, edited, fence, present } from '../../../status/test/resilience
 import { seenIn } from '../../src/definition/concurrent-edit.ts';
 import type { Definition } from '../../src/definition/options.ts';
 import { type ServiceCommand, turnKindOf } from '../../src/planning/command.ts';
+import type { RouteCall } from '../../src/planning/planner.ts';
 import { added, service } from '../definition/support.ts';
 import { plannedAll, planOf } from './support.ts';
 
@@ -116,4 +118,23 @@ test('the plan of a removal has its questions, if the author can answer them', (
     'Stop and delete shop, shop-server?',
     expect.stringMatching(/^This would also:\n {2}stop cache.*\nContinue\?$/),
   ]);
+});
+
+test('the commands of a stack inspect the nodes together, and each program once', () => {
+  const commands = Array.from({ length: 12 }, (_, index) => add(`job${index} --command job${index} --no-data`));
+  const [surveys, rounds]: [ServiceSurveyRequest[], (readonly RouteCall[])[]] = [[], []];
+  const results = plannedAll(empty, [...commands, remove], { surveys, rounds });
+  expect(results).toMatchObject([
+    ...commands.map(({ name }) => ({ plan: { preview: { facts: { service: name } } } })),
+    { refusal: { code: 'notFound' } },
+  ]);
+  expect(surveys.map(({ name }) => name)).toEqual(commands.map(({ name }) => name));
+  expect(rounds[0]).toHaveLength(8);
+  expect(rounds[1]).toEqual([{ name: 'request', args: ['listDevices', { target: 'n1' }] }]);
+});
+
+test('a member of the previous release would not know the last step, so a mixed cluster gets none', () => {
+  const work = (isUpgraded: boolean) => planOf(shop('--check true'), set('shop --check false'), { isUpgraded }).work;
+  expect(work(true)).toHaveProperty('claim.input.expected.definition', { check: 'false' });
+  expect(work(false)).not.toHaveProperty('claim.input.expected');
 });

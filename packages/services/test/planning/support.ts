@@ -20,6 +20,8 @@ interface Circumstances {
   /** What each node reports about any program. */
   readonly found?: Partial<Installation>;
   readonly isUpgraded?: boolean;
+  /** Receives the requests that are made together. */
+  readonly rounds?: (readonly RouteCall[])[];
   /** Receives every survey. */
   readonly surveys?: ServiceSurveyRequest[];
 }
@@ -27,18 +29,25 @@ interface Circumstances {
 export function plannedAll(
   cib: Cib,
   commands: readonly ServiceCommand[],
-  { found, isUpgraded = true, surveys = [] }: Circumstances = {},
+  { found, isUpgraded = true, surveys = [], rounds = [] }: Circumstances = {},
 ): readonly Planned[] {
   const status = { ...factsOf(cib).report, node: 'n1', quorate: true, transition: { state: 'idle' } } as StatusReport;
   const online = status.nodes.filter(({ state }) => state === 'online');
   const environment = { cib, status, present, isUpgraded, settings: {} as ClusterSettings, random: () => '0' };
-  return answered(planCommands(commands, environment), (route, input) => {
+  const answer = (...[route, input]: RouteCall['args']): unknown => {
     if (route === 'previewResilience') return { lowered: [] };
     if (route === 'getStatus') return status;
     if (route !== 'surveyService') return {};
     surveys.push(input as ServiceSurveyRequest);
     return { parts: online.map(({ name }) => ({ node: name, service: node(name, found) })), missing: [] };
-  });
+  };
+  const planning = planCommands(commands, environment);
+  let next = planning.next([]);
+  while (next.done !== true) {
+    rounds.push(next.value);
+    next = planning.next(next.value.map(({ args }) => ({ value: answer(...args) })));
+  }
+  return next.value;
 }
 
 /** @throws SystoleError for a refusal. */

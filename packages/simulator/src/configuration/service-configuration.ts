@@ -1,12 +1,10 @@
 /** What the simulated operator asks of `service add` and `service set`. The production code turns that into resources. */
-import type { Installation } from '@systole/api';
 import type { Configuration } from '@systole/cib';
 import { defined, formatDuration } from '@systole/kernel';
 import { withNewService } from '@systole/services/definition/apply';
 import type { Definition } from '@systole/services/definition/options';
-import type { SurveyedProgram } from '@systole/services/definition/preflight';
 import { programsOf } from '@systole/services/definition/programs';
-import { newRequest, type ServiceRequest } from '@systole/services/definition/request';
+import { newRequest } from '@systole/services/definition/request';
 import { jobIds, jobPeriodS } from '../plan/jobs.ts';
 import type { ClusterSettings, ResourceSettings, ServiceSettings } from '../plan/settings.ts';
 import { volumeIds } from '../plan/volumes.ts';
@@ -22,13 +20,13 @@ export const programOptions = (name: string, program: ServiceSettings['program']
     ? { units: [unitOf(name, release)] }
     : { commands: [`/usr/bin/${name}`], env: { [releaseVariable]: release } };
 
-export function additionRequest(
+export function definitionFor(
   { resources, fastFailoverMs, job }: ClusterSettings,
   { id: name, kind, warmUpMs, service }: ResourceSettings,
   release = '0',
-): ServiceRequest {
+): Definition {
   const ip = resources.find(({ id, follows = id, ip: own }) => follows === name && own !== undefined)?.ip;
-  return newRequest(name, {
+  return {
     ...programOptions(name, service?.program ?? 'unit', release),
     ...(ip !== undefined && { ip: [`${ip}/24`] }),
     ...(kind === 'clone' && { stateless: true }),
@@ -40,26 +38,7 @@ export function additionRequest(
     ...(name === jobIds.name && job !== undefined && { schedule: `*:*:0/${jobPeriodS}`, 'no-data': true }),
     ...(name === jobIds.name && job === 'repeats' && { 'repeat-interrupted': true }),
     ...defined({ check: warmUpMs === undefined ? undefined : `http://localhost:${servicePort}/warm-up/${warmUpMs}` }),
-  });
-}
-
-/** The programs are installed on all these nodes. `isInUse` says where they are enabled and running outside the cluster. */
-export function surveyedPrograms(
-  { definition }: ServiceRequest,
-  nodes: readonly string[],
-  isInUse: (node: string) => boolean = () => false,
-): readonly SurveyedProgram[] {
-  const installationOn = (node: string): Installation => ({
-    problems: [],
-    warnings: [],
-    isRunning: isInUse(node),
-    isSetUp: isInUse(node),
-    namedFiles: [],
-    configuration: {},
-    networks: [],
-  });
-  const surveys = nodes.map((node) => ({ node, isBusy: false, listeners: [], installation: installationOn(node) }));
-  return programsOf(definition).map((program) => ({ program, nodes: surveys }));
+  };
 }
 
 export function withService(
@@ -67,6 +46,10 @@ export function withService(
   settings: ClusterSettings,
   resource: ResourceSettings,
 ): Configuration {
-  const request = additionRequest(settings, resource);
-  return withNewService(before, request, surveyedPrograms(request, []));
+  const request = newRequest(resource.id, definitionFor(settings, resource));
+  return withNewService(
+    before,
+    request,
+    programsOf(request.definition).map((program) => ({ program, nodes: [] })),
+  );
 }

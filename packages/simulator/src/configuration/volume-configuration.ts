@@ -1,7 +1,7 @@
 /** The volume that the simulated operator gives the service `wiki`, with copies on the first two nodes. */
+import type { StorageSurvey, StorageSurveyRequest } from '@systole/api';
 import type { Volume, VolumeCopy } from '@systole/cib';
-import type { StorageNode } from '@systole/services/volume/checks';
-import type { VolumePlan } from '@systole/services/volume/plan';
+import type { Definition } from '@systole/services/definition/options';
 import { volumeIds } from '../plan/volumes.ts';
 import { machineName } from '../world/machines/machine-names.ts';
 
@@ -25,33 +25,35 @@ export const firstVolume: Volume = {
   copies: [source, peer],
 };
 
-export const volumePlanFor = (units: readonly string[]): VolumePlan => ({
-  volume: firstVolume,
-  source,
-  peer,
-  suffix: '.original',
-  units,
-  parents: [],
-  steps: [],
-  kept: [],
-});
+/** The options that create such a volume. */
+export const volumeOptions: Definition = {
+  data: firstVolume.directories,
+  disk: firstVolume.copies.map(({ node, disk }) => `${node}=${disk}`),
+  'data-from': source.node,
+};
 
 export const spareDisk = '/dev/vdc';
 
-/** The survey of a node that has a copy, and a spare disk to replace it. */
-export const storageOn = ({ node, address }: VolumeCopy): StorageNode => ({
-  node,
-  address,
-  listeningPorts: [],
-  storage: {
-    missing: [],
-    encryption: {},
-    disks: [{ path: spareDisk, stablePath: spareDisk, bytes: 2 ** 30 }],
-    spares: [],
-    directories: [],
-    minors: [],
-    ports: [],
-    users: {},
-    groups: {},
-  },
+/** Every node has the directories, and every disk that a command asks about is unused. */
+export const storageSurvey = ({ disks, directories }: StorageSurveyRequest): StorageSurvey => ({
+  missing: [],
+  encryption: { hasReceivedEsp: true },
+  disks: disks.map((path) => ({ path, stablePath: path, bytes: 2 ** 30 })),
+  spares: [],
+  directories: directories.map((path) => ({
+    path,
+    exists: true,
+    files: 0,
+    bytes: 0,
+    freeBytes: 2 ** 30,
+    modifiedAt: 0,
+    writers: [],
+    uids: [],
+    gids: [],
+    parents: [],
+  })),
+  minors: [],
+  ports: [],
+  users: {},
+  groups: {},
 });

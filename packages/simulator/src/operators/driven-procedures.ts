@@ -8,7 +8,7 @@ import { isDriven } from '@systole/procedures/driven-record';
 import type { NodeSurvey, Reply, Request } from '@systole/procedures/driven-requests';
 import { Driver, stepOrigin } from '@systole/procedures/driven/driver';
 import type { Task } from '@systole/procedures/task';
-import { kinds } from '@systole/services/steps/kinds';
+import { verifiedKinds } from '@systole/services/execution/verified-kinds';
 import { type Procedure, runProcedure, sleep } from '../world/daemons/procedure.ts';
 import type { Machine } from '../world/machines/machine.ts';
 import { Terminal, type TerminalParts } from './terminal.ts';
@@ -90,7 +90,7 @@ export class DrivenProcedures {
 
   *#drive(machine: Machine, runId: string, onEnd: () => void): Procedure {
     const { events, daemons } = this.#parts;
-    const driver = new Driver(machine.name, kinds);
+    const driver = new Driver(machine.name, verifiedKinds);
     const { number } = daemons.of(machine.id) ?? {};
     for (; ; yield* sleep(events, DAEMON_TICK_MS)) {
       const running = daemons.of(machine.id);
@@ -110,7 +110,7 @@ export class DrivenProcedures {
       else if ('request' in next) driver.report({ key, reply: yield* this.#fulfil(machine, next.request) });
       else {
         const command = `${procedure.command}: ${procedureOfRun(next.cib.status, runId)?.step ?? 'released'}`;
-        const origin = stepOrigin(procedure, kinds) ?? ({ type: 'other' } as const);
+        const origin = stepOrigin(procedure, verifiedKinds) ?? ({ type: 'other' } as const);
         const request = { type: 'change', change: diff(cib, next.cib), user: 'root', command, origin } as const;
         yield* new Terminal(this.#parts, machine.id).request(command, request);
       }

@@ -1,26 +1,29 @@
 /**
- * The `systole service` commands: waits for the turn, plans with the production code, and runs the procedure. Its surveys reach a
- * model of the unit outside the cluster, which starts at boot if it is enabled.
+ * The `systole service` commands of the operator, which the production code plans and executes. Their surveys reach a model of the unit
+ * outside the cluster, which starts at boot if it is enabled.
  */
 import type { ServiceSurveyRequest } from '@systole/api';
 import { proceduresIn } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { defined } from '@systole/kernel';
 import { cancel } from '@systole/procedures/cancel';
-import { begin, watchOrCancel } from '@systole/procedures/driven-command';
-import type { DrivenClaim, Progress } from '@systole/procedures/driven-record';
 import type { NodeSurvey } from '@systole/procedures/driven-requests';
-import type { Observation, Steps } from '@systole/procedures/host';
-import type { Run } from '@systole/procedures/run';
-import { ServiceTurn } from '@systole/services/steps/turn';
+import type { ServiceCommand as Request } from '@systole/services/planning/command';
+import { definitionFor, programOptions } from '../configuration/service-configuration.ts';
+import { spareDisk, storageSurvey, volumeOptions } from '../configuration/volume-configuration.ts';
 import type { ServiceCommand, VolumeCommand } from '../plan/operator-command.ts';
 import { commandLineOf, serviceOf } from '../plan/services.ts';
+import { volumeIds } from '../plan/volumes.ts';
 import { runProcedure } from '../world/daemons/procedure.ts';
+import { machineName } from '../world/machines/machine-names.ts';
 import type { Machine } from '../world/machines/machine.ts';
 import type { ServicePorts } from '../world/network/service-ports.ts';
 import { unreachableRelease } from '../world/services/definitions.ts';
 import type { DrivenProcedures } from './driven-procedures.ts';
-import { claimOf } from './service-plans.ts';
+import { type Machines, serviceSteps } from './service-host.ts';
 import { Terminal, type TerminalParts } from './terminal.ts';
+
+/** `--min-uptime` of a deploy. */
+const UPTIME_MS = 1000;
 
 interface Unit {
   readonly service: string;
@@ -42,29 +45,13 @@ export class ServiceCommands {
 
   command(command: ServiceCommand | VolumeCommand, driven: DrivenProcedures): void {
     const { node, killedAfter, cancelledAfterMs } = command;
-    const plan = (seen: Observation): DrivenClaim => this.#plan(command, seen);
-    function* steps(run: Run): Steps<Progress> {
-      const turn = new ServiceTurn(
-        command.type === 'service' ? `service-${command.verb}` : command.type,
-        serviceOf(command),
-      );
-      for (;;) {
-        const holder = yield* turn.wait(run);
-        try {
-          yield* begin(run, plan(yield* run.observe()));
-          return yield* watchOrCancel(run, run.options.runId);
-        } catch (error) {
-          if (holder !== undefined || !turn.noteRefusal(error)) throw error;
-        }
-      }
-    }
-    function* reported(run: Run): Steps {
-      const { rollback } = yield* steps(run);
-      if (rollback !== undefined) throw new SystoleError('failed', rollback.cause);
-    }
+    const terminal = new Terminal(this.#parts, node);
+    const [request, machines] = [this.#requestOf(command), this.#machinesFor(command, terminal)];
     driven.start();
     if (command.type === 'deploy') this.#ports.install(command.resource, command.isUnreachable === true);
-    runProcedure(new Terminal(this.#parts, node).command(commandLineOf(command), reported, { killedAfter }));
+    runProcedure(
+      terminal.command(request.commandLine, (run) => serviceSteps(terminal, request, machines, run), { killedAfter }),
+    );
     if (cancelledAfterMs !== undefined)
       this.#parts.events.after(cancelledAfterMs, () => this.#cancel(node, serviceOf(command)));
   }
@@ -85,29 +72,71 @@ export class ServiceCommands {
     this.#parts.see({ type: 'unit', machine: id, service, isEnabled, isRunning: last.isRunning });
   }
 
-  #plan(command: ServiceCommand | VolumeCommand, seen: Observation): DrivenClaim {
+  #requestOf(command: ServiceCommand | VolumeCommand): Request {
     const { plan, events } = this.#parts;
-    const { isBroken = false, isUnreachable = false } = command.type === 'service' ? command : {};
-    const release = isUnreachable ? unreachableRelease : String(Math.round(isBroken ? -events.now : events.now));
-    const hosts = command.type === 'service' && command.verb === 'add' ? this.#hostsOf(command.resource, seen) : [];
-    const isInUse = (node: string): boolean => hosts.some(({ name }) => name === node);
-    const claim = claimOf(command, { cluster: plan.settings, seen, release, isInUse });
-    for (const host of hosts) {
-      const unit = { service: serviceOf(command), isEnabled: true, last: { boots: host.boots, isRunning: true } };
-      this.#units.set(`${host.name} ${unit.service}`, unit);
-      this.#report(host, unit);
+    const common = { name: serviceOf(command), commandLine: commandLineOf(command) };
+    if (command.type === 'deploy') return { ...common, verb: 'deploy', minUptimeMs: UPTIME_MS };
+    if (command.type === 'volume') {
+      if (command.replaces === undefined) return { ...common, verb: 'set', definition: volumeOptions };
+      const node = machineName(command.replaces);
+      return { ...common, verb: 'replace-copy', from: node, to: node, device: spareDisk };
     }
-    return claim;
+    const { verb, needs, isBroken = false, isUnreachable = false } = command;
+    const release = isUnreachable ? unreachableRelease : String(Math.round(isBroken ? -events.now : events.now));
+    const resource = plan.settings.resources.find(({ id }) => id === common.name);
+    if (verb === 'remove') return { ...common, verb };
+    if (verb === 'add' && resource !== undefined) {
+      const definition = definitionFor(plan.settings, resource, release);
+      const hasVolume = plan.settings.volume !== undefined && common.name === volumeIds.name;
+      const isDeclared = definition.stateless ?? definition['local-data'] ?? definition['no-data'];
+      return {
+        ...common,
+        verb,
+        definition: { ...definition, ...(hasVolume ? volumeOptions : isDeclared ? {} : { 'no-data': true }) },
+      };
+    }
+    if (needs?.length === 0) return { ...common, verb: 'set', definition: {}, removals: [{ key: 'needs' }] };
+    const program = programOptions(common.name, resource?.service?.program ?? 'command', release);
+    return { ...common, verb: 'set', definition: needs === undefined ? program : { needs } };
   }
 
-  /** The online machines that run a new service's unit outside the cluster: all of them if it is stateless, otherwise the first. */
-  #hostsOf(service: string, { status }: Observation): readonly Machine[] {
-    const resource = this.#parts.plan.settings.resources.find(({ id }) => id === service);
-    if (resource?.service?.program !== 'unit') return [];
-    const online = this.#parts.machines.all.filter(({ name }) =>
-      status.nodes.some((row) => row.name === name && row.state === 'online'),
-    );
-    return resource.kind === 'clone' ? online : online.slice(0, 1);
+  /** Every program is installed on every machine. */
+  #machinesFor(command: ServiceCommand | VolumeCommand, terminal: Terminal): Machines {
+    const { plan, events, machines } = this.#parts;
+    const service = serviceOf(command);
+    const resource = plan.settings.resources.find(({ id }) => id === service);
+    const online = (): readonly Machine[] =>
+      machines.all.filter(({ name }) =>
+        terminal.report.nodes.some((row) => row.name === name && row.state === 'online'),
+      );
+    // A new service's unit runs outside the cluster: on all online machines if it is stateless, and otherwise on the first.
+    const isNewUnit = command.type === 'service' && command.verb === 'add' && resource?.service?.program === 'unit';
+    const hosts = (): readonly Machine[] =>
+      isNewUnit ? online().slice(0, resource.kind === 'clone' ? undefined : 1) : [];
+    const peers = Object.fromEntries(machines.all.map(({ id, name }) => [name, `10.0.0.${id}`]));
+    const surveyOn = (machine: Machine, { isFull, storage }: ServiceSurveyRequest): NodeSurvey => {
+      const isInUse = hosts().includes(machine);
+      const networks = [{ nic: 'eth0', address: `10.0.0.${machine.id}`, prefix: 24 }];
+      const installation = { problems: [], warnings: [], namedFiles: [], configuration: {}, networks };
+      return {
+        node: machine.name,
+        isBusy: false,
+        listeners: [],
+        ...(isFull === true && { installation: { ...installation, isRunning: isInUse, isSetUp: isInUse } }),
+        ...defined({ storage: storage && storageSurvey(storage), peers: storage && peers }),
+      };
+    };
+    return {
+      seed: Math.round(events.now),
+      survey: (request) => online().map((machine) => surveyOn(machine, request)),
+      planned: (result) => {
+        for (const host of 'plan' in result && result.plan.work !== undefined ? hosts() : []) {
+          const unit = { service, isEnabled: true, last: { boots: host.boots, isRunning: true } };
+          this.#units.set(`${host.name} ${service}`, unit);
+          this.#report(host, unit);
+        }
+      },
+    };
   }
 
   #cancel(node: number, service: string): void {

@@ -4,23 +4,21 @@
  */
 import { diff, procedureOfRun, withQuorum } from '@systole/cib';
 import { nodeState } from '@systole/crm';
-import { SystoleError } from '@systole/kernel';
 import { cancel } from '@systole/procedures/cancel';
-import { begin, watchOrCancel } from '@systole/procedures/driven-command';
 import type { Steps } from '@systole/procedures/host';
 import type { Run } from '@systole/procedures/run';
 import { withLocalRestart } from '@systole/services/keeper/local-instance';
 import { type InstalledVersions, NodeKeeper, type View, type Work } from '@systole/services/keeper/node-keeper';
-import { planRollout, rolloutClaim } from '@systole/services/keeper/plan-rollout';
 import type { ActionResult } from '@systole/services/keeper/version-keeper';
 import { serviceNamed } from '@systole/services/parts';
-import { ServiceTurn } from '@systole/services/steps/turn';
+import type { ServiceCommand } from '@systole/services/planning/command';
 import { between } from '../determinism/random-choices.ts';
 import type { VersionCommand } from '../plan/operator-command.ts';
 import { ask, type Procedure, runProcedure, sleep } from '../world/daemons/procedure.ts';
 import type { Machine } from '../world/machines/machine.ts';
 import type { Services } from '../world/services/services.ts';
 import type { DrivenProcedures } from './driven-procedures.ts';
+import { serviceSteps } from './service-host.ts';
 import { Terminal, type TerminalParts } from './terminal.ts';
 
 const TICK_MS = 100;
@@ -56,34 +54,20 @@ export class ServiceVersions {
     this.#commands.set(version, { ...command, at: events.now });
     this.#diskOf(node).archives.add(version);
     let runId = '';
-    function* steps(run: Run): Steps {
+    const commandLine = `version ${version} of the ${kind} of ${resource}`;
+    const release = { run: 'install', undo: 'undo', ...(hasOnce && { once: 'migrate' }) };
+    const request: ServiceCommand =
+      kind === 'files'
+        ? { verb: 'publish', name: resource, commandLine }
+        : { verb: 'deploy', name: resource, commandLine, release, minUptimeMs: UPTIME_MS, isOnceChecked: true };
+    const created = { version, changes: [{ path: `/etc/${resource}`, change: 'changed' }], warnings: [] } as const;
+    const operator = new Terminal(this.#parts, node);
+    const steps = (run: Run): Steps<unknown> => {
       ({ runId } = run.options);
-      yield* new ServiceTurn(kind === 'files' ? 'service-publish' : 'service-release', resource).wait(run);
-      const { cib, status, wall } = yield* run.observe();
-      const request = { kind, version, source: kind === 'files' ? status.node : undefined, minUptimeMs: UPTIME_MS };
-      const present = { now: wall, timeZone: 'UTC' };
-      const plan = planRollout(
-        withQuorum(cib, status.quorate),
-        present,
-        serviceNamed(cib.configuration, resource),
-        request,
-      );
-      yield* begin(
-        run,
-        rolloutClaim(
-          { ...plan, ...(kind === 'release' && { isOnceChecked: true }), ...(hasOnce && { hasOnce }) },
-          status.node,
-        ),
-      );
-      const { rollback } = yield* watchOrCancel(run, runId);
-      if (rollback !== undefined) throw new SystoleError('failed', rollback.cause);
-    }
+      return serviceSteps(operator, request, { seed: 0, createVersion: () => created }, run);
+    };
     driven.start();
-    runProcedure(
-      new Terminal(this.#parts, node).command(`version ${version} of the ${kind} of ${resource}`, steps, {
-        killedAfter,
-      }),
-    );
+    runProcedure(operator.command(commandLine, steps, { killedAfter }));
     if (cancelledAfterMs === undefined) return;
     events.after(cancelledAfterMs, () => {
       const terminal = new Terminal(this.#parts, (node % machines.all.length) + 1);

@@ -1,5 +1,5 @@
 /** An operator's terminal on one machine. It runs the shipped procedures against that machine's daemon, as the shell does. */
-import type { Loss, NetworkChange } from '@systole/api';
+import type { Loss, NetworkChange, StatusReport } from '@systole/api';
 import { type Cib, diff, mayStillRun, outcomeOfRun, procedureOfRun } from '@systole/cib';
 import { strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { epoch, type Epoch, instant, type Instant, nodeIdOf, SystoleError } from '@systole/kernel';
@@ -78,6 +78,14 @@ export class Terminal {
   get seen(): Observation | undefined {
     const node = this.#node;
     return node && this.#observe(node);
+  }
+
+  /** The parts of the status that the `service` commands read. @throws SystoleError while the daemon is down. */
+  get report(): StatusReport {
+    const node = this.#node ?? unavailable();
+    const { cib: _cib, ...reading } = this.#reading(node);
+    const { status, isIdle } = this.#observe(node);
+    return { ...reading, ...status, transition: { state: isIdle ? 'idle' : 'busy' } } as StatusReport;
   }
 
   /** The votes by node name that this daemon counts against; undefined while it is down. */

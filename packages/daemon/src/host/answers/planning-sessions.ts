@@ -1,5 +1,5 @@
 /**
- * The plans of `service` commands that are in progress in the query process. Each query advances one to its next request, which the
+ * The plans of `service` commands that are in progress in the query process. Each query advances one to its next requests, which the
  * daemon executes with the caller's permissions. Other queries are answered meanwhile.
  */
 import { randomBytes } from 'node:crypto';
@@ -9,8 +9,10 @@ import type { QuestionOutcome } from '@systole/diagnostics/questions/answer-ques
 import { ok, SystoleError } from '@systole/kernel';
 import type { ServiceCommand } from '@systole/services/planning/command';
 import type { Planned, Refusal } from '@systole/services/planning/plan';
-import { planCommands } from '@systole/services/planning/plan-commands';
-import type { ClusterView, Planning, RouteCall } from '@systole/services/planning/planner';
+import { type JointPlanning, planCommands } from '@systole/services/planning/plan-commands';
+import type { ClusterView, RouteCall } from '@systole/services/planning/planner';
+
+export type PlanningReply = { readonly value: unknown } | Refusal;
 
 export type PlanningStep = { readonly session: string } & (
   | {
@@ -19,11 +21,10 @@ export type PlanningStep = { readonly session: string } & (
       /** The agents validate their parameters as root. */
       readonly mayRunAgents: boolean;
     }
-  | { readonly reply: unknown }
-  | { readonly refusal: Refusal }
+  | { readonly replies: readonly PlanningReply[] }
 );
 
-export type PlanningProgress = { readonly call: RouteCall } | { readonly results: readonly Planned[] };
+export type PlanningProgress = { readonly calls: readonly RouteCall[] } | { readonly results: readonly Planned[] };
 
 /** Each one holds a CIB and a status report. */
 const sessionsMax = 64;
@@ -32,7 +33,7 @@ const random = (bytes: number): string => randomBytes(bytes).toString('hex');
 
 export class PlanningSessions {
   readonly #agents: AgentCatalog;
-  readonly #sessions = new Map<string, Planning<readonly Planned[]>>();
+  readonly #sessions = new Map<string, JointPlanning>();
 
   constructor(agents: AgentCatalog) {
     this.#agents = agents;
@@ -58,12 +59,13 @@ export class PlanningSessions {
       };
     // A bug in the planner ends its session too.
     this.#sessions.delete(session);
-    const next =
-      'refusal' in step
-        ? planning.throw(new SystoleError(step.refusal.code, step.refusal.message, { details: step.refusal.details }))
-        : planning.next('reply' in step ? step.reply : undefined);
+    const next = planning.next(
+      ('replies' in step ? step.replies : []).map((one) =>
+        'value' in one ? one : { error: new SystoleError(one.code, one.message, { details: one.details }) },
+      ),
+    );
     if (next.done === true) return ok({ results: next.value });
     this.#sessions.set(session, planning);
-    return ok({ call: next.value });
+    return ok({ calls: next.value });
   }
 }

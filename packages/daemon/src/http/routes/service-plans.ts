@@ -1,13 +1,15 @@
 /** The route that plans `service` commands. The planner runs in the query process, and this thread only executes its requests. */
 import { randomUUID } from 'node:crypto';
 import type { ServiceCommandRequest } from '@systole/api';
+import type { Client } from '@systole/api/client';
 import { servicesOfConfiguration, withQuorum } from '@systole/cib';
 import { verifiesDefinitions } from '@systole/crm';
 import { ok, SystoleError } from '@systole/kernel';
 import { serviceOptions } from '@systole/services/definition/options';
 import type { ServiceCommand } from '@systole/services/planning/command';
+import type { RouteCall } from '@systole/services/planning/planner';
 import { networkReport } from '@systole/status/network-report';
-import type { PlanningStep } from '../../host/answers/planning-sessions.ts';
+import type { PlanningReply } from '../../host/answers/planning-sessions.ts';
 import type { Backend } from '../request/backend.ts';
 import type { SomeHandlers } from '../request/dispatch.ts';
 import { ownClient } from '../request/own-client.ts';
@@ -30,6 +32,17 @@ function validCommand(request: ServiceCommandRequest, existing: readonly string[
   return request as ServiceCommand;
 }
 
+/** Every call gets a reply, so that its session ends. */
+async function replyTo(client: Client, { args }: RouteCall): Promise<PlanningReply> {
+  try {
+    return { value: await client.request(...args) };
+  } catch (error) {
+    const { code, message, details } =
+      error instanceof SystoleError ? error : new SystoleError('failed', String(error));
+    return { code, message, details };
+  }
+}
+
 export const servicePlanHandlers = (backend: Backend, app: App) =>
   ({
     planServices: async ({ body, access }) => {
@@ -45,16 +58,9 @@ export const servicePlanHandlers = (backend: Backend, app: App) =>
         { session, commands, view, mayRunAgents: access.writesAll },
         access.writesAll ? cib : withQuorum(access.cib(), cib.header.hasQuorum === true),
       );
-      while (progress.ok && 'call' in progress.value) {
-        const step: PlanningStep = await client.request(...progress.value.call.args).then(
-          (reply) => ({ session, reply }),
-          (error: unknown) => {
-            const { code, message, details } =
-              error instanceof SystoleError ? error : new SystoleError('failed', String(error));
-            return { session, refusal: { code, message, details } };
-          },
-        );
-        progress = await backend.answers.plan(step);
+      while (progress.ok && 'calls' in progress.value) {
+        const replies = await Promise.all(progress.value.calls.map((call) => replyTo(client, call)));
+        progress = await backend.answers.plan({ session, replies });
       }
       return progress.ok ? ok(progress.value as { readonly results: readonly object[] }) : progress;
     },
