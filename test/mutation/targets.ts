@@ -49,6 +49,7 @@ export const targets: readonly Target[] = [
   ofPackage('services'),
   ofPackage('stonith', 'admission'),
   ofPackage('te', 'crm'),
+  { ...ofPackage('cli'), name: 'stack', files: ['packages/cli/src/commands/stack/**'] },
   { ...ofPackage('cli'), name: 'backup', files: ['packages/cli/src/commands/backup/**'] },
   { ...ofPackage('diagnostics'), name: 'history', files: ['packages/diagnostics/src/history/**'] },
   { ...ofPackage('diagnostics'), name: 'outcome', files: ['packages/diagnostics/src/outcome/**'] },

@@ -99,3 +99,19 @@ test('a change fails without a rollback if its option has another value at the e
     { result: 'failed', reasonCode: 'definition-differs' },
   ]);
 });
+
+test('"apply" fails if a difference remains, and prunes no service that has changed since its preview', async () => {
+  const cluster = await unfenced();
+  expect(await cluster.shell('apply -', stack({ shop: '1', blog: '1' }))).toBeUndefined();
+  const whenShopHas = (value: string, edit: () => void) => () => {
+    if (valueOf(cluster, 'shop') !== value) return;
+    cluster.beforeRequest = () => undefined;
+    edit();
+  };
+  cluster.beforeRequest = whenShopHas('2', () => cluster.edit('resource param blog-server set user other'));
+  expect(await cluster.shell('apply - --prune', stack({ shop: '2' }))).toContain('has changed user of blog');
+  cluster.beforeRequest = whenShopHas('3', () => cluster.edit('configure delete blog blog-server'));
+  expect(await cluster.shell('apply -', stack({ shop: '3', blog: '1' }))).toMatch(
+    /still differs from it.*\n {2}\+ blog/,
+  );
+});

@@ -5,9 +5,10 @@ import { maskArguments } from '@systole/cib';
 import { unspecific } from '@systole/diagnostics/outcome/wanted-state';
 import { sh, SystoleError } from '@systole/kernel';
 import { defaultTimeoutMs } from '@systole/procedures/run';
-import { type CommandResult, executeCommand } from '@systole/services/execution/execute';
+import { type CommandResult, executeCommand, requestPlans } from '@systole/services/execution/execute';
 import type { CommandHost } from '@systole/services/execution/host';
 import type { ServiceCommand } from '@systole/services/planning/command';
+import type { Planned } from '@systole/services/planning/plan';
 import { callingJob } from '../../host/calling-job.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
@@ -59,7 +60,7 @@ function commandHostOf(context: Context): Host & Host<CommandHost> {
 }
 
 /** Adds what the global options and the terminal say. */
-export const withShellOptions = ({ options, terminal }: Context, command: ServiceCommand): ServiceCommand => ({
+const withShellOptions = ({ options, terminal }: Context, command: ServiceCommand): ServiceCommand => ({
   isDryRun: options.isDryRun,
   isForced: options.isForced,
   mayAsk: terminal.isInteractive,
@@ -67,6 +68,13 @@ export const withShellOptions = ({ options, terminal }: Context, command: Servic
   ...('definition' in command && command.definition.data !== undefined && { directory: process.cwd() }),
   ...command,
 });
+
+/** The dry runs of these commands. It prints nothing. */
+export const planServices = (context: Context, commands: readonly ServiceCommand[]): Promise<readonly Planned[]> =>
+  executeOn(
+    hostOf(context),
+    requestPlans(commands.map((one) => withShellOptions(context, { ...one, isDryRun: true }))),
+  );
 
 /** Prints the progress, but not the answer. @returns undefined if the operator has declined. */
 export async function executeService(context: Context, command: ServiceCommand): Promise<CommandResult | undefined> {

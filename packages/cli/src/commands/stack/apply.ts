@@ -9,9 +9,10 @@ import { onInterrupt } from '../../shell/interrupt.ts';
 import { refusal } from '../../shell/working-copy.ts';
 import { readStack } from './file.ts';
 import { type Plan, planStack, type Step } from './plan.ts';
+import { type PreviewedStep, previewSteps } from './preview.ts';
 import { runningServices } from './running.ts';
 import { runJobs } from './schedule.ts';
-import { applyStep, asService, type Outcome, previewStep } from './steps.ts';
+import { applyStep, isExclusive, type Outcome, prefixed } from './steps.ts';
 
 interface StackFile {
   readonly file: string;
@@ -31,10 +32,6 @@ interface Preview extends Plan {
 
 const commandOf = ({ file }: StackFile): string => sh`apply ${file}`;
 
-/** The inspections and procedures of databases and volumes need the whole cluster. */
-const isExclusive = ({ entry, running }: Step): boolean =>
-  (entry?.definition.database ?? entry?.definition.data ?? running?.parts.volume) !== undefined;
-
 /** The rollback of one service would remove the files that another one is installing. */
 const sharesFiles = ({ name, entry }: Step, steps: readonly Step[]): boolean =>
   steps.some(
@@ -49,17 +46,20 @@ const describeErrors = (rows: readonly Row[]): readonly string[] =>
     error === undefined ? [] : `${name}: ${error}`.replaceAll('\n', '\n  ').split('\n'),
   );
 
-/** A failure is part of the row, so that the other services can finish. */
-async function attempt(row: Row, work: () => Promise<Outcome>): Promise<Row & { readonly cause?: unknown }> {
-  try {
-    const { action, differences } = await work();
-    return { ...row, action, differences };
-  } catch (error) {
-    return { ...row, result: 'failed', error: expectedFailure(error).explanation, cause: error };
-  }
-}
+type FailedRow = Row & { readonly cause?: unknown };
 
-function failure(message: string, rows: readonly (Row & { readonly cause?: unknown })[]): SystoleError {
+/** A failure is part of the row, so that the other services can finish. */
+const failed = (row: Row, cause: unknown): FailedRow => ({
+  ...row,
+  result: 'failed',
+  error: expectedFailure(cause).explanation,
+  cause,
+});
+
+const rowOf = ({ refusal: cause, remarks: _remarks, ...row }: PreviewedStep): FailedRow =>
+  cause === undefined ? row : failed(row, cause);
+
+function failure(message: string, rows: readonly FailedRow[]): SystoleError {
   const cause = rows.find((row) => row.cause !== undefined)?.cause;
   const services = rows.map(({ cause: _cause, ...row }) => row);
   return new SystoleError(cause instanceof SystoleError && cause.code !== 'conflict' ? cause.code : 'failed', message, {
@@ -73,24 +73,11 @@ async function preview(context: Context, stack: StackFile, willApply: boolean): 
   if (context.copy !== undefined) throw refusal(context.copy);
   const { configuration } = await liveCib(context);
   const plan = planStack(read, runningServices(configuration));
-  const rows: Row[] = [];
-  const check = async (step: Step, index: number): Promise<boolean> => {
-    const { name, running } = step;
-    // The step repeats its warnings when it is applied.
-    const mode = { isDryRun: true, shows: willApply ? 'nothing' : 'remarks' } as const;
-    rows[index] = await attempt({ name, action: running === undefined ? 'added' : 'changed', differences: [] }, () =>
-      asService(context, name, mode, (own) => previewStep(own, step, { command: commandOf(stack), willApply })),
-    );
-    return true;
-  };
-  await runJobs(
-    plan.steps.map((step, index) => ({
-      name: step.name,
-      after: [],
-      isExclusive: isExclusive(step),
-      run: () => check(step, index),
-    })),
-  );
+  const previews = await previewSteps(context, plan.steps, { commandLine: commandOf(stack), willApply });
+  // A step repeats its warnings when it is applied.
+  for (const { name, remarks } of willApply ? [] : previews)
+    for (const text of remarks) context.remark(prefixed(name, text));
+  const rows = previews.map(rowOf);
   const errors = describeErrors(rows);
   if (errors.length > 0) throw failure(`the file cannot be applied; nothing was changed:${indented(errors)}`, rows);
   return { ...plan, rows };
@@ -142,12 +129,12 @@ async function applyRows(
   const rows = new Map<string, Row>(
     planned.map((row) => [row.name, isChange(row) ? { ...row, result: 'skipped' } : row]),
   );
-  const mode = { isDryRun: false, shows: 'progress' } as const;
   const run = async (step: Step): Promise<boolean> => {
     const row = rows.get(step.name);
     if (row === undefined || !isChange(row)) return true;
-    const done = await attempt({ ...row, result: 'applied' }, () =>
-      asService(context, step.name, mode, (own) => applyStep(own, step, commandOf(stack))),
+    const done = await applyStep(context, step, commandOf(stack)).then(
+      ({ action, differences }): Row => ({ ...row, result: 'applied', action, differences }),
+      (error: unknown) => failed(row, error),
     );
     rows.set(step.name, done);
     return done.result === 'applied';
@@ -161,6 +148,27 @@ async function applyRows(
   const stopListening = onInterrupt(() => (isInterrupted = true));
   await runJobs(jobs, () => isInterrupted).finally(stopListening);
   return [...rows.values()];
+}
+
+/** Plans the file again, which inspects no node for a service that matches. @throws SystoleError `failed` if a difference remains. */
+async function needNoDifference(
+  context: Context,
+  stack: StackFile,
+  { steps, rows }: Preview,
+  outcome: string,
+): Promise<void> {
+  const running = runningServices((await context.client.cib()).configuration);
+  const again = steps
+    .map((step) => ({ ...step, running: running.find(({ name }) => name === step.name) }))
+    .filter((step) => (step.entry ?? step.running) !== undefined);
+  const previews = await previewSteps(context, again, { commandLine: commandOf(stack), willApply: false });
+  const left = previews.map(rowOf).filter(isChange);
+  if (left.length === 0) return;
+  const lines = left.flatMap((row) => (row.error === undefined ? describeRow(row).split('\n') : describeErrors([row])));
+  throw failure(
+    `the file was applied, but the cluster still differs from it, probably because of another command:${indented(lines)}\nApplied: ${outcome}`,
+    rows,
+  );
 }
 
 /** A service that was stopped on request is not down. @throws SystoleError `failed` */
@@ -192,6 +200,7 @@ export async function applyStack(context: Context, stack: StackFile, mayRemove: 
     rows.flatMap((row) => (row.result === result ? `${row.name} (${row.action})` : [])).join(', ');
   const unfinished = rows.filter(({ result }) => result !== undefined && result !== 'applied');
   if (unfinished.length === 0) {
+    await needNoDifference(context, stack, { ...found, rows }, named('applied'));
     await needNoOutage(context, rows, named('applied'));
     return context.answer(factsOf({ ...found, rows }), `Applied: ${named('applied')}`);
   }
