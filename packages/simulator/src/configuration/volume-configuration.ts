@@ -43,6 +43,7 @@ export const storageSurvey = ({ disks, directories }: StorageSurveyRequest): Sto
   directories: directories.map((path) => ({
     path,
     exists: true,
+    isPrepared: false,
     files: 0,
     bytes: 0,
     freeBytes: 2 ** 30,
