@@ -2,6 +2,7 @@
 import process from 'node:process';
 import {
   type ClusterSettings,
+  exclusiveService,
   type Fault,
   localDataSettings,
   type ProofFacts,
@@ -248,6 +249,18 @@ describe('service set --data', () => {
 
   test('keeps the writes that the volume has accepted if it is rolled back', () => {
     expect(textOf({ cancelledAfterMs: 10_500 })).toMatch(/wiki-volume: promoting → promoted[^]*rolled back/);
+  });
+
+  test.for([
+    ['working', /changing wiki[^]*service set wiki --data: finished/],
+    ['broken', /changing wiki[^]*wiki was not changed; its data is in its directories on n1/],
+  ] as const)('is one procedure with a release that is %s', ([release, outcome]) => {
+    const command: Fault = { kind: 'operator', command: { type: 'volume', node: 1, release } };
+    const settings = localDataSettings({ ...trio, resources: [exclusiveService('wiki', { program: 'command' })] });
+    const { violation, transcript, virtualMs } = runWith([[10, command]], shipped, settings);
+    const text = transcript.lines(0, virtualMs).join('\n');
+    expect(violation).toBeUndefined();
+    expect(text).toMatch(outcome);
   });
 
   // While the service stops, while the data is copied, and during the first synchronization.

@@ -1,5 +1,6 @@
 /** The shell, the API and the console really add, change and remove services, with one planner and one procedure. */
 import { consoleRoutes, type Plan, routes, type ServiceMatch } from '@systole/api';
+import { SystoleError } from '@systole/kernel';
 import { definitionOf } from '@systole/services/definition/stored';
 import { expect, test } from 'vitest';
 import { node } from '../../packages/services/test/definition/support.ts';
@@ -114,4 +115,13 @@ test('"apply" fails if a difference remains, and prunes no service that has chan
   expect(await cluster.shell('apply -', stack({ shop: '3', blog: '1' }))).toMatch(
     /still differs from it.*\n {2}\+ blog/,
   );
+});
+
+test('a daemon that has not been restarted since its upgrade still serves the new shell', async () => {
+  const cluster = await unfenced();
+  cluster.beforeRequest = (path) => {
+    if (path === routes.planServices.path) throw new SystoleError('notFound', `unknown path ${path}`);
+  };
+  expect(await cluster.shell('apply -', stack({ shop: '1' }))).toBeUndefined();
+  expect([valueOf(cluster, 'shop'), cluster.running.size]).toEqual(['1', 1]);
 });

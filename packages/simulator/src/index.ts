@@ -14,6 +14,7 @@ export { type MakeRemote, shippedRemote } from './world/daemons/remote-executors
 export type { MakeNode, SimNode } from './world/daemons/daemon-run.ts';
 export { quorumChangePlan } from './plan/quorum-changes.ts';
 export { databaseSetupPlan } from './plan/database-setups.ts';
+export { exclusiveService } from './plan/services.ts';
 export { concurrentServicesPlan } from './plan/concurrent-services.ts';
 export { serviceChangePlan } from './plan/service-changes.ts';
 export { localDataPlan } from './plan/local-data.ts';

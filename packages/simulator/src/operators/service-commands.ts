@@ -75,15 +75,20 @@ export class ServiceCommands {
   #requestOf(command: ServiceCommand | VolumeCommand): Request {
     const { plan, events } = this.#parts;
     const common = { name: serviceOf(command), commandLine: commandLineOf(command) };
+    const resource = plan.settings.resources.find(({ id }) => id === common.name);
+    const programFor = (release: string) =>
+      programOptions(common.name, resource?.service?.program ?? 'command', release);
+    const releaseFor = (isBroken: boolean): string => String(Math.round(isBroken ? -events.now : events.now));
     if (command.type === 'deploy') return { ...common, verb: 'deploy', minUptimeMs: UPTIME_MS };
     if (command.type === 'volume') {
-      if (command.replaces === undefined) return { ...common, verb: 'set', definition: volumeOptions };
+      const program = command.release && programFor(releaseFor(command.release === 'broken'));
+      if (command.replaces === undefined)
+        return { ...common, verb: 'set', definition: { ...volumeOptions, ...program } };
       const node = machineName(command.replaces);
       return { ...common, verb: 'replace-copy', from: node, to: node, device: spareDisk };
     }
     const { verb, needs, isBroken = false, isUnreachable = false } = command;
-    const release = isUnreachable ? unreachableRelease : String(Math.round(isBroken ? -events.now : events.now));
-    const resource = plan.settings.resources.find(({ id }) => id === common.name);
+    const release = isUnreachable ? unreachableRelease : releaseFor(isBroken);
     if (verb === 'remove') return { ...common, verb };
     if (verb === 'add' && resource !== undefined) {
       const definition = definitionFor(plan.settings, resource, release);
@@ -96,8 +101,7 @@ export class ServiceCommands {
       };
     }
     if (needs?.length === 0) return { ...common, verb: 'set', definition: {}, removals: [{ key: 'needs' }] };
-    const program = programOptions(common.name, resource?.service?.program ?? 'command', release);
-    return { ...common, verb: 'set', definition: needs === undefined ? program : { needs } };
+    return { ...common, verb: 'set', definition: needs === undefined ? programFor(release) : { needs } };
   }
 
   /** Every program is installed on every machine. */

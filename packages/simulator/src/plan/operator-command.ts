@@ -236,6 +236,8 @@ export interface VolumeCommand {
   readonly type: 'volume';
   readonly node: number;
   readonly replaces?: number;
+  /** The command that creates the volume also brings a release. */
+  readonly release?: 'working' | 'broken';
   readonly killedAfter?: number;
   readonly cancelledAfterMs?: number;
   readonly failingTask?: string;

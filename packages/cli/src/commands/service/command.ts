@@ -36,6 +36,13 @@ function commandHostOf(context: Context): Host & Host<CommandHost> {
   let interrupts = 0;
   return {
     ...base,
+    request: (route, input) =>
+      context.client.request(route, input).catch(async (error: unknown) => {
+        // Only for feature set 16, which does not have this route.
+        if (route !== 'planServices' || !(error instanceof SystoleError) || error.code !== 'notFound') throw error;
+        const { commands } = input as { readonly commands: readonly ServiceCommand[] };
+        return await (await import('./local-planner.ts')).planLocally(context, commands);
+      }),
     sleep: async (ms) => {
       if (stopListening === undefined) return await base.sleep(ms);
       await sleep(ms);
@@ -72,7 +79,7 @@ const withShellOptions = ({ options, terminal }: Context, command: ServiceComman
 /** The dry runs of these commands. It prints nothing. */
 export const planServices = (context: Context, commands: readonly ServiceCommand[]): Promise<readonly Planned[]> =>
   executeOn(
-    hostOf(context),
+    commandHostOf(context),
     requestPlans(commands.map((one) => withShellOptions(context, { ...one, isDryRun: true }))),
   );
 

@@ -26,7 +26,8 @@ test.for([
     cib: () => cib,
     status: () => ({ ...factsOf(cib).report, quorate: true, cibVersion: '0.0.0', transition: { state: 'idle' } }),
     getNetwork: () => ({}),
-    request: (_route: string, { commands }: { commands: ServiceCommand[] }) => ({ results: plannedAll(cib, commands) }),
+    request: (_route: string, { commands }: { commands: ServiceCommand[] }) =>
+      Promise.resolve({ results: plannedAll(cib, commands) }),
     startProcedure: vi.fn<() => Promise<never>>(() => Promise.reject(new SystoleError('permission', 'read-only'))),
   };
   const context = new Context(readOptions([]).options, quietTerminal, '/nowhere');

@@ -23,9 +23,10 @@ test('an interrupted command that was rolled back has failed, and its outcome is
       transition: { state: 'idle' },
     }),
     getNetwork: () => ({}),
-    request: () => ({
-      results: [{ messages: [], plan: { work: { type: 'procedure', claim, report: { verb: 'changed' } } } }],
-    }),
+    request: () =>
+      Promise.resolve({
+        results: [{ messages: [], plan: { work: { type: 'procedure', claim, report: { verb: 'changed' } } } }],
+      }),
     startProcedure: ({ runId }: { readonly runId: string }) => {
       procedure = newProcedure(claim, { runId, user: 'root', holder: 'n1' }, Date.now());
       process.emit('SIGINT');
