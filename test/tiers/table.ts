@@ -228,6 +228,7 @@ export const testFiles: Readonly<Record<string, Row>> = {
     },
   },
   'test/netns/self-healing.test.ts': { tier: 'ci', cases: { gate: ['PostgreSQL with rep_mode and self-healing'] } },
+  'test/netns/service-planner.test.ts': { tier: 'gate' },
   'test/netns/service-faults.test.ts': { tier: 'gate', cases: { ci: ['that CI samples'] } },
   'test/netns/shared-volume-group.test.ts': { tier: 'search', weight: 'heavy' },
   'test/netns/shell.test.ts': { tier: 'search' },
