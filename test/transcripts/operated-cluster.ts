@@ -100,7 +100,7 @@ export class OperatedCluster {
     const driver = procedureDriver(backend, tasks, {
       warn: ({ err }: { err: unknown }) => expect.unreachable(String(err)),
     });
-    this.#listeners.add(() => void (driver.isNeeded?.() === true && driver.run()));
+    this.#listeners.add(() => void (driver.isNeeded() && driver.run()));
     this.#api = createApp(backend);
     this.#pages = pagesOf(backend);
     nodes.run(3000);

@@ -44,6 +44,7 @@ export function* executeCommand(given: ServiceCommand, options: CommandOptions):
   const parts: CommandResult[] = [];
   while (result?.plan.hasMore === true && given.isDryRun !== true) {
     parts.push(result);
+    dialog.first ??= result.plan;
     yield* call('remark', result.text);
     dialog.command = { ...dialog.command, ...defined({ seen: yield* seenAfter(dialog.command, result.plan) }) };
     result = yield* afterParts(parts, executePart(dialog, options));
@@ -81,6 +82,8 @@ interface Dialog {
   command: ServiceCommand;
   /** The warnings and questions that the author has seen. */
   readonly said: Set<string>;
+  /** The plan of the first part, once that has been applied. */
+  first?: ServicePlan;
 }
 
 /** Plans when no other procedure is in the way, and again if one was faster. The plan's checks are then current. */
@@ -103,7 +106,13 @@ function* executePart(dialog: Dialog, { newRun, callerIn }: CommandOptions): Exe
     if (!(yield* isConfirmed(plan, dialog))) return undefined;
     if (plan.announcement !== undefined) yield* host('announce', plan.announcement);
     try {
-      const answer = yield* perform(work, { run, plan, before, command: dialog.command, callerIn });
+      const answer = yield* perform(work, {
+        run,
+        plan: dialog.first ?? plan,
+        before,
+        command: dialog.command,
+        callerIn,
+      });
       return { plan, ...answer };
     } catch (error) {
       if (holder !== undefined || !('claim' in work)) throw error;

@@ -29,7 +29,8 @@ import { awaitStandbys } from './standbys.ts';
 import { describeRelease } from './volume.ts';
 import { type Session, watch } from './watch.ts';
 
-const explainEveryMs = 5000;
+/** About five seconds. */
+const explainEveryPolls = 25;
 
 /** A rollback is announced once. */
 const describeStep = (step: string, isRollback: boolean): string =>
@@ -80,12 +81,10 @@ function* stateOfService(name: string, state: NonNullable<Report['state']>): Exe
 
 /** Reports why the health check of a service that is still starting does not pass. */
 function explainingTheWait(name: string, url: string): () => Execution {
-  let [explainedAt, explained] = [Infinity, ''];
+  let [polls, explained] = [0, ''];
   function* explain(): Execution {
-    const { cib, status, now } = yield* observe();
-    explainedAt = Math.min(explainedAt, now);
-    if (now - explainedAt < explainEveryMs) return;
-    explainedAt = Infinity;
+    if ((polls += 1) % explainEveryPolls !== 0) return;
+    const { cib, status } = yield* observe();
     const { ids } = serviceNamed(cib.configuration, name);
     const procedure = proceduresIn(status).find((one) => serviceOf(one) === name);
     const [node] = status.resources.flatMap(({ id, role, nodes }) =>

@@ -16,6 +16,7 @@ import type { Seen } from './observe.ts';
 /** The execution of one plan. */
 export interface Session {
   readonly command: ServiceCommand;
+  /** The command's first plan, which has the differences of all its parts. */
   readonly plan: ServicePlan;
   readonly run: Run;
   /** The cluster just before the plan was made. */

@@ -53,7 +53,7 @@ export function claimScope(
 }
 
 /** Undefined for a procedure that works on the disks or files of nodes. */
-export function changesOf({ kind, input }: Pick<DrivenClaim, 'kind' | 'input'>): readonly Change[] | undefined {
+function changesOf({ kind, input }: Pick<DrivenClaim, 'kind' | 'input'>): readonly Change[] | undefined {
   if (isDeployKind(kind) || kind === 'service-publish') return [];
   if (kind === 'service-add') return [(input as ServiceAddition).change];
   if (kind === 'service-remove') return [(input as ServiceRemoval).stop];

@@ -1,6 +1,7 @@
 /** How a procedure waits for its turn and takes it, for the shell, the daemon and the simulator. */
 import {
   applyChange,
+  type Change,
   type Cib,
   type Configuration,
   isServiceProcedure,
@@ -14,8 +15,8 @@ import { begun } from '@systole/procedures/driven/control';
 import type { Steps } from '@systole/procedures/host';
 import type { Run } from '@systole/procedures/run';
 import { kinds } from './kinds.ts';
-import { changesOf, claimScope, serviceScope } from './scope.ts';
-import type { ServiceChange } from './steps.ts';
+import { claimScope, serviceScope } from './scope.ts';
+import type { ServiceChange, ServiceRemoval } from './steps.ts';
 
 interface Circumstances {
   /** Unix time in milliseconds. */
@@ -24,11 +25,18 @@ interface Circumstances {
   readonly isRedefined?: (service: string, since: number) => boolean;
 }
 
+/** The first edit of a procedure that replaces the definition of a service. */
+function firstEditOf({ kind, input }: DrivenClaim): Change | undefined {
+  if (kind === 'service-remove' || kind === 'service-remove-volume') return (input as ServiceRemoval).stop;
+  const isDefining = ['service-add', 'service-set', 'service-replicate'].includes(kind);
+  return isDefining ? (input as Pick<ServiceChange, 'change'>).change : undefined;
+}
+
 /** Whether the configuration has changed since the claim was planned, in a way that concerns it. */
 function isOutdated(cib: Cib, claim: DrivenClaim, isRedefinedSince: (epoch: number) => boolean): boolean {
-  const [change] = changesOf(claim) ?? (claim.kind === 'service-set' ? [(claim.input as ServiceChange).change] : []);
+  const change = firstEditOf(claim);
   if (change === undefined || change.edits.length === 0 || change.base.epoch === cib.version.epoch) return false;
-  return !applyChange(cib, change).ok || (claim.kind === 'service-set' && isRedefinedSince(change.base.epoch));
+  return !applyChange(cib, change).ok || isRedefinedSince(change.base.epoch);
 }
 
 /**

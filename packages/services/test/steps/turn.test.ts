@@ -1,6 +1,8 @@
 import { type Cib, type Configuration, diff, emptyCib, proceduresIn } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { withChangedService } from '../../src/definition/apply.ts';
+import { planRemoval } from '../../src/definition/removal.ts';
+import { serviceNamed } from '../../src/parts.ts';
 import { beginProcedure, ServiceTurn } from '../../src/steps/turn.ts';
 import { added, change, service, surveyed } from '../definition/support.ts';
 
@@ -40,4 +42,18 @@ test.for([
   const error = await Promise.try(() => begin(at(2, changed(options)), isRedefined)).catch((cause: unknown) => cause);
   expect(error).toMatchObject({ code: 'refused', details: { isOutdated: true } });
   expect(new ServiceTurn('service-set', 'shop').noteRefusal(error)).toBe(true);
+});
+
+test('a removal is planned again if its service has been redefined', () => {
+  const removal = planRemoval(at(1, base), serviceNamed(base, 'shop'));
+  const claim = { kind: 'service-remove', node: 'n1', command: 'service remove shop', input: removal };
+  const remove = (isRedefined: boolean) => () =>
+    beginProcedure(
+      at(2, base),
+      claim,
+      { runId: 'run', user: 'root', holder: 'n1' },
+      { now: 0, isRedefined: () => isRedefined },
+    );
+  expect(remove(true)).toThrow('another command has changed shop');
+  expect(remove(false)).not.toThrow();
 });
