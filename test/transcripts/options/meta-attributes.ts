@@ -18,6 +18,7 @@ import {
 } from '../../../packages/status/test/resilience-support.ts';
 import { fastWiki } from '../../support/fast-failover.ts';
 import type { ScriptedCluster } from '../../support/scripted-cluster.ts';
+import { configuredServices } from '@systole/machine/units/configured-services';
 import {
   cluster,
   effect,
@@ -146,6 +147,12 @@ export const resourceMetaEffects: Effects = {
     const text = `primitive web systemd:b ${meta(setting)} systole-definition=units=b.service op start timeout=5min`;
     return loaded(configured(text), 'web').current['start-timeout'];
   }),
+  'systole-unchecked': effect(
+    'n3',
+    undefined,
+    ['n3'],
+    (setting) => configuredServices(configured(web(meta(setting)))).find(({ id }) => id === 'web')?.uncheckedOn,
+  ),
   'systole-files': effect('/etc/web', undefined, { files: version }, (setting) =>
     versionsOf(configured(web(meta(`systole-files-version=${version} ${setting}`)))).get('web'),
   ),

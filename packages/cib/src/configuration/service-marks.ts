@@ -9,6 +9,8 @@ export const serviceRoleMetaName = 'systole-role';
 /** On the main resource: the options of the service. On a program: the defaults that were found on the nodes. */
 export const serviceDefinitionMetaName = 'systole-definition';
 export const serviceDefaultsMetaName = 'systole-defaults';
+/** On a program: the nodes that were down when it was last changed, separated by spaces. */
+export const uncheckedNodesMetaName = 'systole-unchecked';
 
 /** `main` is the resource that has the service's name, and contains its programs. */
 export type ServiceRole = 'main' | 'address' | 'volume';

@@ -167,6 +167,10 @@ export const resourceMeta = {
     type: text,
     help: 'The node and the deploy whose --once command has begun, and has no known result. While it is set, "service deploy --run" requires --once-checked',
   },
+  'systole-unchecked': {
+    type: text,
+    help: "The nodes that were down when a service's program was last changed. They report its missing files even if they have never had them",
+  },
   'systole-defaults': {
     type: text,
     help: "The timeouts and the files that the service commands have found for a service's program. Editing it does not change the service",

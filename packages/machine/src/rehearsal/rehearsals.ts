@@ -102,6 +102,7 @@ export class Rehearsals {
     units: Units,
     history: readonly ResourceHistory[],
     now: number,
+    self = '',
   ): Promise<Rehearsed> {
     const volumes = mountedDirectories(services);
     const calls = new Map(history.map((entry) => [entry.id, lastAction(entry)?.callId]));
@@ -137,6 +138,8 @@ export class Rehearsals {
           .filter((path) => isLocal(path) && located.get(path) === undefined)
           .map((path): StartObstacle => ({ code: scripts.includes(path) ? 'noProgram' : 'noDirectory', path }));
         const counted = [...rehearsal.obstacles, ...removed].flatMap((one): readonly StartObstacle[] => {
+          // The other nodes had the file without running the service, so no start will mount it.
+          if (service.uncheckedOn?.includes(self) === true && rehearsal.obstacles.includes(one)) return [one];
           if (one.code === 'notInPath') return found === undefined ? [] : [{ code: 'noProgram', path: found }];
           return !('path' in one) || one.path === fixed || this.#isOnRoot.has(one.path) ? [one] : [];
         });

@@ -6,6 +6,7 @@ import {
   type ResourceHistory,
   templatesIn,
   traitsOf,
+  uncheckedNodesMetaName,
   unconditionalValues,
 } from '@systole/cib';
 import { type AgentName, formatAgentName } from '@systole/ra';
@@ -15,6 +16,8 @@ export interface ConfiguredService {
   readonly agent: AgentName;
   readonly agentName: string;
   readonly parameters: ReadonlyMap<string, string>;
+  /** The nodes that were down when the others were found to have its files. */
+  readonly uncheckedOn?: readonly string[];
 }
 
 /**
@@ -34,7 +37,16 @@ export function configuredServices({ resources }: Configuration): readonly Confi
           ...unconditionalValues(template?.parameters ?? []),
           ...unconditionalValues(primitive.parameters),
         ]);
-        return [{ id: primitive.id, agent, agentName: formatAgentName(agent), parameters }];
+        const uncheckedOn = unconditionalValues(primitive.meta).get(uncheckedNodesMetaName)?.split(' ');
+        return [
+          {
+            id: primitive.id,
+            agent,
+            agentName: formatAgentName(agent),
+            parameters,
+            ...(uncheckedOn && { uncheckedOn }),
+          },
+        ];
       }),
     );
 }

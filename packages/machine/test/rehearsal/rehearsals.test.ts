@@ -289,3 +289,13 @@ test(
     await after(() => void Array.from({ length: 300 }, (_, index) => install(`srv/${index}.log`)), `missed ${path}`);
   },
 );
+
+test('a node that was down during a change reports a program that it has never had', async () => {
+  const [agent, path] = [{ class: 'ocf', provider: 'systole', type: 'command' }, join(root, 'missing')];
+  const parameters = new Map([['command', path]]);
+  const service = { id: 'shop', agent, agentName: formatAgentName(agent), parameters, uncheckedOn: ['n3'] };
+  const obstaclesOn = async (node: string) =>
+    (await new Rehearsals(() => expect.unreachable()).check([service], new Map(), [], 0, node)).obstacles;
+  expect(await obstaclesOn('n3')).toEqual([{ code: 'noProgram', path, resource: 'shop' }]);
+  expect(await obstaclesOn('n2')).toEqual([]);
+});

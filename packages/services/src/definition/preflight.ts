@@ -30,7 +30,7 @@ export interface Surveys {
   }[];
   /** The members that could not be checked, and why. */
   readonly unchecked: readonly string[];
-  /** The members that are offline, and for which the change need not wait. The standby checks cover them when they return. */
+  /** The members that are offline, and for which the change need not wait. They check themselves when they return. */
   readonly postponed?: readonly string[];
 }
 

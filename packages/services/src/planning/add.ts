@@ -22,7 +22,7 @@ import { checkService } from './checks.ts';
 import { expecting } from './expected.ts';
 import { createFirstFiles, needNoObjection, replacing } from './first-files.ts';
 import { needDataChoice } from './local-data.ts';
-import { surveyNodes } from './nodes.ts';
+import { surveyNodes, withPostponedChecks } from './nodes.ts';
 import { type ServicePlan, unchanged } from './plan.ts';
 import { needQuorum, type Planner, type Planning } from './planner.ts';
 import { needSameProtection } from './volume-protection.ts';
@@ -60,7 +60,8 @@ export function* planAdd(planner: Planner, requested: ServiceRequest): Planning<
   const plan = request.storage && (yield* planVolume(planner, request, request.storage, everywhere));
   const copies = plan?.volume.copies ?? (dataNode === undefined ? undefined : [{ node: dataNode }]);
   const surveys = copies === undefined ? everywhere : onDataNodes(everywhere, { copies });
-  const configuration = withNewService(cib.configuration, request, surveys.programs);
+  const defining = withNewService(cib.configuration, request, surveys.programs);
+  const configuration = withPostponedChecks(planner, defining, name, surveys);
   const text = addedText(cib.configuration, configuration);
   const final = plan === undefined ? configuration : withVolume(configuration, plan.volume, plan.source.node);
   yield* checkService(planner, request, surveys, { ...cib, configuration: final });

@@ -1,27 +1,30 @@
 /** Asks all members about the programs and the addresses of a service. */
 import type { ServiceSurveyRequest } from '@systole/api';
-import { servicesOfConfiguration } from '@systole/cib';
+import { type Configuration, servicesOfConfiguration, uncheckedNodesMetaName } from '@systole/cib';
 import type { Program } from '@systole/diagnostics/findings/programs';
 import { defined } from '@systole/kernel';
 import { nodesOf } from '../definition/database-layout.ts';
+import { assign, edited } from '../definition/draft-edits.ts';
 import type { Definition } from '../definition/options.ts';
 import type { SurveyedNode, Surveys } from '../definition/preflight.ts';
 import { ipsOf, isSameIp, isSameProgram, programsOf, targetOf, withPrograms } from '../definition/programs.ts';
 import type { ServiceRequest } from '../definition/request.ts';
 import { aliasedUnit } from '../definition/unit-installation.ts';
+import { serviceNamed } from '../parts.ts';
 import type { Planner, Planning } from './planner.ts';
 import { anyProgram, survey } from './survey.ts';
 
-/** Why a change cannot be made while a member is offline, if so. Anything else is checked when that member returns. */
-function whyEveryNodeIsNeeded(definition: Definition, current: Definition | undefined): string | undefined {
+/** Why a change cannot be made while this member is offline, if so. Anything else is checked when that member returns. */
+function whyNeeded(member: string, definition: Definition, current: Definition | undefined): string | undefined {
   if (definition.stateless) return undefined;
   const known = programsOf(current ?? {});
   const program = programsOf(definition).find(
     (one) => one.kind !== 'command' && !known.some((other) => isSameProgram(one, other)),
   );
   if (program !== undefined) return `may start a second copy of ${program.value} at boot`;
-  const seeksData = current === undefined && definition['local-data'] && definition['data-from'] === undefined;
-  return seeksData ? 'may have the data; specify --data-from' : undefined;
+  if (current !== undefined || definition['local-data'] !== true) return undefined;
+  if (definition['data-from'] === undefined) return 'may have the data; specify --data-from';
+  return definition['data-from'] === member ? 'has the data' : undefined;
 }
 
 /**
@@ -44,7 +47,6 @@ export function* surveyNodes(
   const members = planner.status.nodes.filter((one) => one.kind === 'member' && canRun(one.name));
   planner.progress(`Checking ${members.map((one) => one.name).join(', ')} …`);
   const [unchecked, postponed] = [new Set<string>(), new Set<string>()];
-  const risk = whyEveryNodeIsNeeded(definition, current);
   function* ask(question: ServiceSurveyRequest): Planning<readonly SurveyedNode[]> {
     const found = yield* survey({ ...question, isFull: true });
     const nodes = found.nodes.flatMap(({ installation, ...rest }) =>
@@ -52,6 +54,7 @@ export function* surveyNodes(
     );
     for (const { name: member, maintenance } of members) {
       const { reason } = found.missing.find(({ node }) => node === member) ?? {};
+      const risk = whyNeeded(member, definition, current);
       if (maintenance === true) unchecked.add(`${member} is in maintenance`);
       else if (nodes.some(({ node }) => node === member)) continue;
       else if (reason === undefined && risk === undefined) postponed.add(member);
@@ -94,3 +97,15 @@ export function* surveyNodes(
     surveys: { programs, addresses, unchecked: [...unchecked], postponed: [...postponed] },
   };
 }
+
+/** Tells the nodes that were down to check the programs when they return. A forced command has no evidence that any node has their files. */
+export const withPostponedChecks = (
+  { isForced }: Planner,
+  configuration: Configuration,
+  name: string,
+  { postponed = [] }: Surveys,
+): Configuration =>
+  edited(configuration, (draft) => {
+    for (const id of serviceNamed(configuration, name).servers)
+      assign(draft, id, 'meta', uncheckedNodesMetaName, (!isForced && postponed.join(' ')) || undefined);
+  });

@@ -20,7 +20,7 @@ import { checkService } from './checks.ts';
 import { type Expecting, expecting } from './expected.ts';
 import { createFirstFiles, needNoObjection, replacing } from './first-files.ts';
 import { type Effect, effectOfLoading, effectOfReconfiguration } from './interruptions.ts';
-import { surveyNodes } from './nodes.ts';
+import { surveyNodes, withPostponedChecks } from './nodes.ts';
 import { type ServicePlan, unchanged } from './plan.ts';
 import { type ExistingService, needQuorum, type Planner, type Planning } from './planner.ts';
 import { planProtection } from './volume-protection.ts';
@@ -98,8 +98,12 @@ function* planOptions(
   const source = files && status.node;
   const surveys = allowingPublishedFiles(found, request.definition, source);
   refuseDuplicates(cib.configuration, request.definition, service.ids);
-  const stages = stagesOf(cib.configuration, request, surveys.programs);
-  if (stages.final === cib.configuration) return undefined;
+  const planned = stagesOf(cib.configuration, request, surveys.programs);
+  if (planned.final === cib.configuration) return undefined;
+  const interim = withPostponedChecks(planner, planned.interim, name, surveys);
+  const final =
+    planned.final === planned.interim ? interim : withPostponedChecks(planner, planned.final, name, surveys);
+  const stages = { interim, final };
   const after = { ...cib, configuration: stages.final };
   yield* checkService(planner, request, surveys, after, { activeNodes });
   const input = planChange(cib, present, request, surveys.programs, stages, planner.isForced);

@@ -41,7 +41,8 @@ export function onDataNodes(
     ...one,
     nodes: one.nodes.filter(({ node }) => copies.some((copy) => copy.node === node)),
   });
-  return { ...surveys, programs: surveys.programs.map(only), addresses: surveys.addresses.map(only) };
+  const postponed = surveys.postponed?.filter((node) => copies.some((copy) => copy.node === node)) ?? [];
+  return { ...surveys, programs: surveys.programs.map(only), addresses: surveys.addresses.map(only), postponed };
 }
 
 /** A volume marks its service, and replaces what was declared about its data. A rollback restores these values. */

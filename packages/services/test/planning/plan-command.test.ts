@@ -68,17 +68,23 @@ describe('while a node is down', () => {
     set('shop --command other'),
     add('web --unit web --stateless'),
     add('queue --command queue --no-data'),
-    add('queue --command queue --local-data --data-from n1'),
   ])('$commandLine does not wait for it', (command) => {
     const { work, messages } = planOf(cib, command);
-    expect(work?.type).toBe('procedure');
+    expect(JSON.stringify(work)).toContain('"name":"systole-unchecked","value":"n3"');
     expect(messages).toContainEqual({ text: 'warning: n3 is offline, and will be checked when it returns' });
+  });
+
+  test('a service that cannot run there gets no warning', () => {
+    const { work, messages } = planOf(cib, add('queue --command queue --local-data --data-from n1'));
+    expect(work).toBeDefined();
+    expect(JSON.stringify(messages)).not.toContain('n3 is offline');
   });
 
   test.for([
     [add('wiki --unit wiki --no-data'), 'may start a second copy of wiki.service at boot'],
     [set('shop --unit shop'), 'may start a second copy of shop.service at boot'],
     [add('queue --command queue --local-data'), 'may have the data'],
+    [add('queue --command queue --local-data --data-from n3'), 'has the data'],
   ] as const)('a change is refused if that node is a risk: $0.commandLine', ([command, risk]) => {
     expect(() => planOf(cib, command)).toThrow(`n3 cannot be checked: it is offline, and ${risk}`);
     expect(planOf(cib, { ...command, isForced: true }).work).toBeDefined();

@@ -190,7 +190,13 @@ export class ReadinessReporter {
     const { node } = this.#parts.sources;
     const { configuration } = node.cib;
     const { units, own, hazards } = await this.#parts.units.inspect();
-    const { obstacles, paths, ...rehearsed } = await this.#rehearsals.check(this.#services, units, history, at);
+    const { obstacles, paths, ...rehearsed } = await this.#rehearsals.check(
+      this.#services,
+      units,
+      history,
+      at,
+      node.self,
+    );
     const agents = await this.#agents.check(this.#services, history);
     await this.#files.set([...paths, ...this.#agents.paths, ...packageDatabases]);
     return {
