@@ -122,7 +122,7 @@ export const wantedOfFile = ({ options }: Context, { configuration }: Cib): Want
   options.waitMs === undefined ? undefined : allDeployed(configuration);
 
 /** Asks for confirmation if the change would disturb resources other than `own`. */
-export async function isAgreed(context: Context, before: Cib, after: Cib, own: readonly string[]): Promise<boolean> {
+async function isAgreed(context: Context, before: Cib, after: Cib, own: readonly string[]): Promise<boolean> {
   const { disturbances } = await import('@systole/diagnostics/decision/plan');
   const others = disturbances(before, after, present()).filter(({ resource = '' }) => !own.includes(resource));
   if (others.length === 0) return true;

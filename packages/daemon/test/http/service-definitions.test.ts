@@ -61,3 +61,30 @@ test('a change, and even its dry run, requires full write access and a valid def
     },
   );
 });
+
+test("a plan is made with its caller's permissions, and has no secret that the caller may not read", async () => {
+  const { bob, carol } = await cluster();
+  const common = { name: 'web', commandLine: 'service', isDryRun: true };
+  const commands = [
+    { ...common, verb: 'set', definition: { user: 'nobody' } },
+    { ...common, verb: 'deploy', release: { run: 'install', undo: 'undo' } },
+    { ...common, verb: 'remove' },
+  ] as const;
+  const { results } = await bob.planServices({ commands });
+  const denied = { refusal: { code: 'permission' } };
+  expect(results).toMatchObject([denied, denied, { plan: { action: 'removed' } }]);
+  expect(JSON.stringify(results)).not.toContain('hunter2');
+  expect((await carol.planServices({ commands })).results.slice(0, 2)).toMatchObject([denied, denied]);
+});
+
+test.for([
+  { verb: 'add', definition: { check: 'true' } },
+  { verb: 'set', definition: { chek: 'true' } },
+  { verb: 'set', definition: {}, removals: [{ key: 'constructor' }] },
+  { verb: 'remove', definition: {} },
+  { verb: 'replace-copy', from: 'n1' },
+] as const)('the planner gets no invalid command: %j', async (command) => {
+  const { root } = await cluster();
+  const commands = [{ name: 'web', commandLine: 'service', ...command }];
+  await expect(root.planServices({ commands })).rejects.toMatchObject({ code: 'invalid' });
+});
