@@ -51,6 +51,7 @@ describe('databases in a stack file', { ...skipIf(notHere, unmet), timeout: 900_
     await eventually(() => cluster.sh('n1', 'systole service move orders n3'));
     await cluster.sh('n3', `runuser -u postgres -- psql -p 5433 -c 'CREATE TABLE written ()'`);
 
+    await cluster.sh('n2', `mariadb -e 'CREATE DATABASE shop'`);
     await cluster.sh('n1', 'systole service remove shop');
     expect(
       await cluster.sh('n1', 'systole service add shop --database mariadb --ip 10.77.0.102/24 --standby n3'),
