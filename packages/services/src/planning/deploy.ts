@@ -1,6 +1,6 @@
 /** Plans `service deploy`: a restart with the release that the operator has installed, or the installation of one, node by node. */
 import type { Release } from '@systole/api';
-import { reachabilityIn, type ServiceParts, versionsOf } from '@systole/cib';
+import { reachabilityIn, type ServiceParts } from '@systole/cib';
 import { indented, SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { stateOf } from '@systole/procedures/services';
@@ -14,6 +14,7 @@ import { lastInstanceWarning } from '../steps/restart-order.ts';
 import { plannedNodes, together } from '../steps/rollout-plan.ts';
 import type { DeployCommand } from './command.ts';
 import { restartSteps } from './interruptions.ts';
+import { checkRetirement } from './missed-release.ts';
 import type { ServicePlan } from './plan.ts';
 import { ask, needQuorum, type Planner, type Planning } from './planner.ts';
 
@@ -55,12 +56,11 @@ function* planRestart(planner: Planner, { name, node, minUptimeMs }: DeployComma
   const { cib, status, present, isDryRun, remark } = planner;
   const roll = planRoll(cib, present, { name, node, minUptimeMs });
   const service = serviceNamed(cib.configuration, name);
+  checkRetirement(planner, [service.name], []);
   yield* checkStandbys(planner, service);
   noteOutages(planner, [service]);
   const selection = { name, order: roll.nodes, verdicts: reachabilityIn(cib) };
   for (const text of lastInstanceWarning(selection, 'this restart')) remark(text);
-  if (!isDryRun && versionsOf(cib.configuration).get(name)?.release !== undefined)
-    remark(`the stored --run of ${name} is retired, so install the release on new nodes yourself`);
   return {
     action: 'changed',
     differences: [],
@@ -78,6 +78,8 @@ function* planRelease(planner: Planner, command: DeployCommand, release: Release
   const { name, others = [], minUptimeMs, isOnceChecked } = command;
   needQuorum(planner, '"service deploy"');
   const services = [name, ...others].map((one) => serviceNamed(cib.configuration, one));
+  const names = services.map((one) => one.name);
+  checkRetirement(planner, names, names);
   const shared = others.length > 0 ? { others } : {};
   const { version, warnings } = yield* ask('createVersion', { name, release, isDryRun, ...shared });
   const rollout = {

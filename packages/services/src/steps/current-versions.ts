@@ -6,13 +6,15 @@ import { editing } from '@systole/procedures/driven-steps';
 export const withCurrentVersion = (service: string, kind: VersionKind, version: string | undefined) =>
   editing((draft) => draft.update(withValue(draft.need(service), 'meta', versionMetaNames[kind], version)));
 
+/** The services with the same stored release, including this one. Empty if it has none. */
+export function sharingRelease({ configuration }: Cib, service: string): readonly string[] {
+  const versions = versionsOf(configuration);
+  const own = versions.get(service)?.release;
+  return [...versions].flatMap(([name, { release }]) => (release !== undefined && release === own ? name : []));
+}
+
 /** The services that share the release lose it too, because its `--run` would also downgrade this one on a new node. */
 export const withoutRelease =
   (service: string) =>
-  (cib: Cib): Cib => {
-    const versions = versionsOf(cib.configuration);
-    const retired = versions.get(service)?.release;
-    return [...versions]
-      .filter(([, { release }]) => release !== undefined && release === retired)
-      .reduce((edited, [name]) => withCurrentVersion(name, 'release', undefined)(edited), cib);
-  };
+  (cib: Cib): Cib =>
+    sharingRelease(cib, service).reduce((edited, name) => withCurrentVersion(name, 'release', undefined)(edited), cib);
