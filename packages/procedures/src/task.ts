@@ -136,8 +136,8 @@ export interface VersionOf {
 export interface NewFiles extends FilesToPublish {
   readonly current: string | undefined;
   readonly origin: Omit<KeptVersion, 'version'>;
-  /** The service stores data on this node, so it may have written any file outside the configuration directories. */
-  readonly hasLocalData: boolean;
+  /** The service stores data on this node or on shared storage, so it may have written any of its files. */
+  readonly keepsData: boolean;
   /** Takes only what deploys and packages have changed, which must have this digest. */
   readonly adopts?: string;
 }

@@ -20,7 +20,8 @@ import { ifPresent } from '../survey/local-state.ts';
 import { needArchive, packArchive, type PublishedFiles, readArchive, storeArchive, versionOf } from './archives.ts';
 import { readParents, readTree } from './disk-tree.ts';
 import { lossOf, summaryOf, updatedPaths } from './drift.ts';
-import { isConfiguration, looksLikeDatabase, openForWriting } from './program-data.ts';
+import { packagedRoots } from './packaged-files.ts';
+import { looksLikeDatabase, openForWriting, possiblyWritten } from './program-data.ts';
 import { somePaths } from './some-paths.ts';
 
 /** Systole's own configuration, and the file systems of the kernel. */
@@ -42,7 +43,7 @@ function needAllowed(root: string, state: string): void {
 
 /** Where there is only a suspicion, the operator can name the file. */
 async function needNoData(disk: FileTree, previous: FileTree, changes: Changes, request: NewFiles): Promise<void> {
-  const { read, hasLocalData, replacesExisting = false } = request;
+  const { read, keepsData, replacesExisting = false } = request;
   const paths = changes.map(({ path }) => path);
   const elsewhere = 'Keep data outside --files, and replicate it with --data';
   const open = await openForWriting(disk, paths);
@@ -55,13 +56,11 @@ async function needNoData(disk: FileTree, previous: FileTree, changes: Changes, 
         databases.every((path) => isCovered(path, previous.roots)) ? 'name it in the command' : 'use --force'
       }`,
     );
-  const named = read.filter((path) => !disk.roots.includes(path) || disk.entries[path]?.type !== 'directory');
-  const doubtful = paths.filter(
-    (path) => !isConfiguration(path) && isCovered(path, previous.roots) && !isCovered(path, named),
-  );
-  if (hasLocalData && doubtful.length > 0)
+  const published = paths.filter((path) => isCovered(path, previous.roots));
+  const doubtful = keepsData ? await possiblyWritten(disk, published, request, packagedRoots) : [];
+  if (doubtful.length > 0)
     throw new Error(
-      `the service stores data on this node, and may have written ${somePaths(doubtful)}. Name the files that you have edited: systole service publish SERVICE PATH …`,
+      `the service stores data, and may have written ${somePaths(doubtful)}. Name the files that you have edited: systole service publish SERVICE PATH …`,
     );
 }
 

@@ -2,7 +2,8 @@
 import { lstat, readdir, readFile, readlink, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { isOpenForWriting } from '@systole/linux/system/open-files';
-import type { FileTree } from '@systole/services/versions/file-tree';
+import type { NewFiles } from '@systole/procedures/task';
+import { type FileTree, isCovered } from '@systole/services/versions/file-tree';
 import { allProcesses, ifPresent } from '../survey/local-state.ts';
 
 /** A process in a container sees another path, so files are compared by their inodes. */
@@ -30,13 +31,31 @@ export async function openForWriting({ entries }: FileTree, paths: readonly stri
 const sqliteHeader = Buffer.from('SQLite format 3').toString('base64');
 
 /** Elsewhere, a program may keep data among its configuration. */
-export const isConfiguration = (path: string): boolean => /^(?:\/usr\/local)?\/etc\//u.test(path);
+const isConfiguration = (path: string): boolean => /^(?:\/usr\/local)?\/etc\//u.test(path);
 
 /** Programs often open a database only briefly. In /etc, such a name usually belongs to a lookup table, like Postfix's. */
 export function looksLikeDatabase({ entries }: FileTree, path: string): boolean {
   const { type, content = '' } = entries[path] ?? {};
   const isNamedSo = /\.(?:db3?|sqlite3?|rdb|aof)(?:-wal|-shm|-journal)?$/u.test(path);
   return type === 'file' && ((isNamedSo && !isConfiguration(path)) || content.startsWith(sqliteHeader));
+}
+
+/**
+ * The changed paths that a service with data may have written itself, because the command does not name them. A whole directory counts
+ * only in /etc: if the command names it, or a package keeps its configuration there.
+ */
+export async function possiblyWritten(
+  disk: FileTree,
+  changed: readonly string[],
+  { read, isSelected = false }: Pick<NewFiles, 'read' | 'isSelected'>,
+  packagedRoots: (disk: FileTree, roots: readonly string[]) => Promise<readonly string[]>,
+): Promise<readonly string[]> {
+  const isWhole = (path: string): boolean => disk.roots.includes(path) && disk.entries[path]?.type === 'directory';
+  const named = read.filter((path) => !isWhole(path) || (isSelected && isConfiguration(path)));
+  const unnamed = changed.filter((path) => !isCovered(path, named));
+  const roots = disk.roots.filter((root) => isConfiguration(root) && unnamed.some((path) => isCovered(path, [root])));
+  const packaged = await packagedRoots(disk, roots);
+  return unnamed.filter((path) => !isCovered(path, packaged));
 }
 
 export const programDataAmong = async (disk: FileTree, paths: readonly string[]): Promise<readonly string[]> => [

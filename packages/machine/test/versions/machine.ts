@@ -17,7 +17,7 @@ export async function machine() {
       read: [root],
       current,
       origin: {},
-      hasLocalData: false,
+      keepsData: false,
       ...more,
     });
   const installation = (version: string, from?: string) => ({

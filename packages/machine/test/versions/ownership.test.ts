@@ -7,6 +7,7 @@ import { packArchive, storeArchive, versionOf } from '../../src/versions/archive
 import { keptVersions } from '../../src/versions/create-files.ts';
 import { findDrift } from '../../src/versions/drift.ts';
 import { installFiles, rehearseFiles, undoFiles } from '../../src/versions/file-tasks.ts';
+import { possiblyWritten } from '../../src/versions/program-data.ts';
 import { runRelease } from '../../src/versions/release-tasks.ts';
 import { machine } from './machine.ts';
 
@@ -92,8 +93,8 @@ test('beside local data, only the named files are published, and a rollback leav
   await using own = await machine();
   const first = await own.publish();
   await own.sh('echo typo >etc/app/conf; echo note >etc/app/notes');
-  await expect(own.publish(first.version, { hasLocalData: true })).rejects.toThrow('Name the files');
-  const { version } = await own.publish(first.version, { hasLocalData: true, read: [`${own.root}/conf`] });
+  await expect(own.publish(first.version, { keepsData: true })).rejects.toThrow('Name the files');
+  const { version } = await own.publish(first.version, { keepsData: true, read: [`${own.root}/conf`] });
   await installFiles(own.state, own.installation(version, first.version));
   await undoFiles(own.state, { service: 'app', version });
   expect(await own.sh('cat etc/app/conf etc/app/notes')).toBe('1\nnote');
@@ -159,3 +160,22 @@ test('what a deploy has changed is no drift, and is adopted without the edits be
   await own.sh('echo 3 >etc/app/conf');
   await expect(own.publish(first.version, { read: [], adopts })).rejects.toThrow('changed again');
 });
+
+test.for([
+  ['/etc/wiki', false, true],
+  ['/etc/wiki', true, false],
+  ['/etc/packaged', false, false],
+  ['/srv/wiki', true, true],
+  ['/srv/packaged', false, true],
+] as const)(
+  'in %s, with a command that names it: %s, a changed file may be data: %s',
+  async ([root, isSelected, may]) => {
+    const directory = { type: 'directory', mode: 0o755, user: 'root', group: 'root', content: '' } as const;
+    const disk = { roots: [root], entries: { [root]: directory } };
+    const packaged = (_: unknown, roots: readonly string[]) =>
+      Promise.resolve(roots.filter((one) => one.endsWith('packaged')));
+    const changed = [`${root}/notes`];
+    expect(await possiblyWritten(disk, changed, { read: [root], isSelected }, packaged)).toEqual(may ? changed : []);
+    expect(await possiblyWritten(disk, changed, { read: changed }, packaged)).toEqual([]);
+  },
+);

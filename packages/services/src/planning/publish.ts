@@ -65,7 +65,8 @@ function* createVersions({ cib, status: { node }, isForced, isDryRun }: Planner,
         ? { restores: publication.restores }
         : { restores: first.restored, restoresFrom: first.service };
     const others = affected.flatMap((one) => (one.service === service ? [] : one.service));
-    const files = { paths, read, replacesEdits: isForced, ...defined(restoring) };
+    const isSelected = (publication.paths ?? []).length > 0;
+    const files = { paths, read, isSelected, replacesEdits: isForced, ...defined(restoring) };
     const created = yield* ask('createVersion', {
       name: service,
       files,
@@ -81,6 +82,23 @@ function* createVersions({ cib, status: { node }, isForced, isDryRun }: Planner,
   }
   return all;
 }
+
+/** A reload or a restart reads every file, whether it has been published or not. */
+const otherEdits = (
+  { status }: Planner,
+  { paths = [], restores }: PublishCommand,
+  changed: readonly Created[],
+): readonly string[] =>
+  (status.versions ?? []).flatMap(({ service, node, drift }) => {
+    const isRead = (path: string): boolean =>
+      node === status.node && restores === undefined && (paths.length === 0 || isCovered(path, paths));
+    const edits = changed.some((one) => one.service === service)
+      ? (drift?.paths ?? []).filter((one) => !isRead(one))
+      : [];
+    return edits.length === 0
+      ? []
+      : `warning: ${service} on ${node} has also loaded the unpublished edits of ${printable(listed(edits))}`;
+  });
 
 export function* planPublish(planner: Planner, command: PublishCommand): Planning<ServicePlan> {
   const { cib, status, present, isForced, isDryRun } = planner;
@@ -123,6 +141,7 @@ export function* planPublish(planner: Planner, command: PublishCommand): Plannin
     ...plansOf(rollout).flatMap(({ service, roll }) =>
       roll === undefined ? `warning: ${service} is not running, so no start has tested its files` : [],
     ),
+    ...(isForced ? [] : otherEdits(planner, command, changed)),
     ...(isForced ? [] : (status.versions ?? []))
       .filter(({ service, loss }) => loss !== undefined && changed.some((one) => one.service === service))
       .map(

@@ -107,14 +107,17 @@ export class VersionMaker {
     }
   }
 
-  async #files(name: string, request: Omit<NewFiles, 'current' | 'origin' | 'hasLocalData'>): Promise<NewVersion> {
+  async #files(name: string, request: Omit<NewFiles, 'current' | 'origin' | 'keepsData'>): Promise<NewVersion> {
     const { node, tasks, wall } = this.#parts;
     const { configuration } = node.cib;
+    const current = versionsOf(configuration).get(name)?.files;
     const input = {
       ...request,
-      current: versionsOf(configuration).get(name)?.files,
+      current,
       origin: { node: node.self, createdAt: Math.round(wall()) },
-      hasLocalData: dataNodeOf(configuration, name) === node.self,
+      keepsData:
+        dataNodeOf(configuration, name) === node.self ||
+        (current !== undefined && definitionOf(configuration, name)['shared-data'] === true),
     };
     return await tasks.query<NewVersion>({ name: 'version-create', input }, createTimeoutMs).catch((error: unknown) => {
       throw new SystoleError('refused', `on ${node.self}, ${(error as Error).message}`);
