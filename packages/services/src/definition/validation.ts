@@ -98,11 +98,11 @@ const parsers: Readonly<Record<Exclude<OptionKind, 'flag' | 'switch' | 'variable
   },
 };
 
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
+export const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** A file may have a number or a boolean where text is meant. */
-const textOf = (value: unknown): string | undefined =>
+export const textOf = (value: unknown): string | undefined =>
   typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean' ? String(value) : undefined;
 
 function parseText(value: unknown, row: ServiceOption, source: Source): Result<string, string> {

@@ -7,6 +7,7 @@ import type { Context } from '../../shell/context.ts';
 import { exitStatus, expectedFailure } from '../../shell/failure.ts';
 import { onInterrupt } from '../../shell/interrupt.ts';
 import { refusal } from '../../shell/working-copy.ts';
+import { applyAlerts, previewAlerts } from './alerts.ts';
 import { readStack } from './file.ts';
 import { type Plan, planStack, type Step } from './plan.ts';
 import { type PreviewedStep, previewSteps } from './preview.ts';
@@ -21,6 +22,7 @@ interface StackFile {
 
 interface Row extends Outcome {
   readonly name: string;
+  readonly isAlert?: true;
   /** Absent in a preview. */
   readonly result?: 'applied' | 'failed' | 'skipped';
   readonly error?: string;
@@ -28,6 +30,7 @@ interface Row extends Outcome {
 
 interface Preview extends Plan {
   readonly rows: readonly Row[];
+  readonly commitAlerts: () => Promise<void>;
 }
 
 const commandOf = ({ file }: StackFile): string => sh`apply ${file}`;
@@ -40,6 +43,11 @@ const sharesFiles = ({ name, entry }: Step, steps: readonly Step[]): boolean =>
   );
 
 const isChange = ({ action }: Row): boolean => action !== 'unchanged';
+
+const byKind = (rows: readonly Row[]) => ({
+  services: rows.filter(({ isAlert }) => !isAlert),
+  alerts: rows.flatMap(({ isAlert, ...row }) => (isAlert ? row : [])),
+});
 
 const describeErrors = (rows: readonly Row[]): readonly string[] =>
   rows.flatMap(({ name, error }) =>
@@ -61,9 +69,8 @@ const rowOf = ({ refusal: cause, remarks: _remarks, ...row }: PreviewedStep): Fa
 
 function failure(message: string, rows: readonly FailedRow[]): SystoleError {
   const cause = rows.find((row) => row.cause !== undefined)?.cause;
-  const services = rows.map(({ cause: _cause, ...row }) => row);
   return new SystoleError(cause instanceof SystoleError && cause.code !== 'conflict' ? cause.code : 'failed', message, {
-    details: { services },
+    details: byKind(rows.map(({ cause: _cause, ...row }) => row)),
   });
 }
 
@@ -71,25 +78,27 @@ function failure(message: string, rows: readonly FailedRow[]): SystoleError {
 async function preview(context: Context, stack: StackFile, willApply: boolean): Promise<Preview> {
   const read = readStack(stack.text, stack.file);
   if (context.copy !== undefined) throw refusal(context.copy);
-  const { configuration } = await liveCib(context);
-  const plan = planStack(read, runningServices(configuration));
+  const cib = await liveCib(context);
+  const plan = planStack(read, runningServices(cib.configuration));
+  const alerts = await previewAlerts(context, cib, read);
   const previews = await previewSteps(context, plan.steps, { commandLine: commandOf(stack), willApply });
   // A step repeats its warnings when it is applied.
   for (const { name, remarks } of willApply ? [] : previews)
     for (const text of remarks) context.remark(prefixed(name, text));
-  const rows = previews.map(rowOf);
+  const rows = [...previews.map(rowOf), ...alerts.map((change): Row => ({ ...change, isAlert: true }))];
   const errors = describeErrors(rows);
   if (errors.length > 0) throw failure(`the file cannot be applied; nothing was changed:${indented(errors)}`, rows);
-  return { ...plan, rows };
+  return { ...plan, rows, commitAlerts: () => applyAlerts(context, cib, read, commandOf(stack)) };
 }
 
-function describeRow({ name, action, differences }: Row): string {
-  if (action === 'removed') return `- ${name} (stop and remove it; its data is kept)`;
+function describeRow({ name, isAlert, action, differences }: Row): string {
+  const label = isAlert ? `alert ${name}` : name;
+  if (action === 'removed') return `- ${label}${isAlert ? '' : ' (stop and remove it; its data is kept)'}`;
   const lines = differences.map(({ option, before, after }) => {
     const values = action === 'added' ? [after] : [before, after];
     return `\n    ${option}: ${values.map((words) => words.join(', ') || '(none)').join(' → ')}`;
   });
-  return `${action === 'added' ? '+' : '~'} ${name}${lines.join('')}`;
+  return `${action === 'added' ? '+' : '~'} ${label}${lines.join('')}`;
 }
 
 const describeChanges = (rows: readonly Row[]): string =>
@@ -100,7 +109,7 @@ const describePreview = ({ rows, preserved }: Preview): string =>
 
 const factsOf = ({ rows, preserved }: Preview) => ({
   changed: rows.some(isChange),
-  services: rows,
+  ...byKind(rows),
   diff: rows.some(isChange) ? describeChanges(rows) : '',
   preserved,
 });
@@ -117,14 +126,14 @@ async function isConfirmed(context: Context, found: Preview, mayRemove: boolean)
     return await context.confirm('Apply these changes?');
   }
   const removed = found.rows.filter(({ action }) => action === 'removed').map(({ name }) => name);
-  needPrune(removed, mayRemove, 'To keep a service, copy its entry from "systole export"');
+  needPrune(removed, mayRemove, 'To keep a service or an alert, copy its entry from "systole export"');
   return true;
 }
 
 async function applyRows(
   context: Context,
   stack: StackFile,
-  { steps, rows: planned }: Preview,
+  { steps, rows: planned, commitAlerts }: Preview,
 ): Promise<readonly Row[]> {
   const rows = new Map<string, Row>(
     planned.map((row) => [row.name, isChange(row) ? { ...row, result: 'skipped' } : row]),
@@ -147,6 +156,15 @@ async function applyRows(
   let isInterrupted = false;
   const stopListening = onInterrupt(() => (isInterrupted = true));
   await runJobs(jobs, () => isInterrupted).finally(stopListening);
+  const alerts = planned.filter(({ isAlert }) => isAlert);
+  if (alerts.length > 0 && !isInterrupted && !rows.values().some(({ result }) => result === 'failed')) {
+    const outcome = await commitAlerts().then(
+      () =>
+        (row: Row): Row => ({ ...row, result: 'applied' }),
+      (error: unknown) => (row: Row) => failed(row, error),
+    );
+    for (const row of alerts) rows.set(row.name, outcome(row));
+  }
   return [...rows.values()];
 }
 

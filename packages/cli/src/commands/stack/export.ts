@@ -1,5 +1,6 @@
 /** `systole export`: prints the cluster's services as a stack file, and warns about what that cannot express. */
 import { type Configuration, hidden } from '@systole/cib';
+import { exportedAlerts } from '@systole/services/definition/alerts';
 import { clusterMembers, nodesOf } from '@systole/services/definition/database-layout';
 import { differingKeys, withoutSecrets } from '@systole/services/definition/differences';
 import { type Definition, keysOf, mapOptions, serviceOptions, withOptions } from '@systole/services/definition/options';
@@ -97,9 +98,21 @@ async function exportService(
   };
 }
 
-function render(services: object, warnings: readonly string[]): string {
+function exportAlerts(configuration: Configuration): { readonly alerts: object; readonly warnings: readonly string[] } {
+  const all = [...exportedAlerts(configuration)];
+  const warnings = all.flatMap(([name, definition]) => {
+    if (definition === undefined)
+      return `the alert ${name} is not in the file, which cannot express it; save it with "systole configure save"`;
+    return JSON.stringify(definition).includes(hidden)
+      ? `the alert ${name} has secrets, which are written as ${hidden}. This cluster keeps the real values; for another one, fill them in`
+      : [];
+  });
+  return { alerts: Object.fromEntries(all.filter(([, definition]) => definition !== undefined)), warnings };
+}
+
+function render(content: object, warnings: readonly string[]): string {
   // Programs that read YAML 1.1, such as Ansible, must see the same values.
-  const document = new Document({ services }, { compat: 'yaml-1.1', aliasDuplicateObjects: false });
+  const document = new Document(content, { compat: 'yaml-1.1', aliasDuplicateObjects: false });
   visit(document, {
     Seq: (_, node) => void (node.flow = node.items.every((item) => isScalar(item) && !/\s/.test(String(item.value)))),
   });
@@ -116,7 +129,9 @@ export async function exportStack(context: Context): Promise<void> {
   const services = Object.fromEntries(
     exported.flatMap(({ name, entry }) => (entry === undefined ? [] : [[name, entry]])),
   );
-  const warnings = exported.flatMap((one) => one.warnings);
+  const { alerts, warnings: ofAlerts } = exportAlerts(configuration);
+  const content = { services, ...(Object.keys(alerts).length > 0 && { alerts }) };
+  const warnings = [...exported.flatMap((one) => one.warnings), ...ofAlerts];
   for (const text of warnings) context.remark(`warning: ${text}`);
-  context.answerExactly({ services }, () => render(services, warnings));
+  context.answerExactly(content, () => render(content, warnings));
 }

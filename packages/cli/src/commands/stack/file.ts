@@ -4,6 +4,7 @@ import { nearest } from '@systole/kernel';
 import { type LanguageProblem, LanguageProblems } from '@systole/language/text/problem';
 import { didYouMean } from '@systole/language/text/suggest';
 import { databaseNames } from '@systole/services/databases/kinds';
+import { type AlertDefinitions, readAlerts } from '@systole/services/definition/alerts';
 import { type Definition, optionKeys, serviceOptions } from '@systole/services/definition/options';
 import { awaitedServices, ipsOf, isSameIp } from '@systole/services/definition/programs';
 import { nameProblem, parseDefinition, type Problem } from '@systole/services/definition/validation';
@@ -17,6 +18,8 @@ export interface Entry {
 
 export interface Stack {
   readonly entries: readonly Entry[];
+  /** Undefined if the file leaves the alerts alone. */
+  readonly alerts?: AlertDefinitions | undefined;
   /** For errors that only a comparison with the cluster shows. */
   readonly source: YamlSource;
 }
@@ -41,7 +44,33 @@ function rejectAll(problems: readonly Problem[], reject: Reject): void {
   }
 }
 
-function readEntry(name: string, given: unknown, directory: string | undefined, reject: Reject): Entry {
+/** The shell's names for two options, which a file may use too. */
+export const singularKeys: ReadonlyMap<string, 'commands' | 'units'> = new Map([
+  ['unit', 'units'],
+  ['command', 'commands'],
+]);
+
+/** An entry with the names of the table, and a function that reports a problem under the name that the file has. */
+function withPluralKeys(entry: unknown, reject: Reject): readonly [unknown, Reject] {
+  if (!isFields(entry)) return [entry, reject];
+  const written = new Map<unknown, string>();
+  for (const [singular, plural] of singularKeys) {
+    if (!Object.hasOwn(entry, singular)) continue;
+    if (Object.hasOwn(entry, plural)) reject([singular], `specify either ${singular} or ${plural}`);
+    written.set(plural, singular);
+  }
+  return [
+    Object.fromEntries(Object.entries(entry).map(([key, value]) => [singularKeys.get(key) ?? key, value])),
+    (path, message) =>
+      reject(
+        path.map((step, depth) => (depth === 0 ? (written.get(step) ?? step) : step)),
+        message,
+      ),
+  ];
+}
+
+function readEntry(name: string, entry: unknown, directory: string | undefined, rejectInFile: Reject): Entry {
+  const [given, reject] = withPluralKeys(entry, rejectInFile);
   const problem = nameProblem(name);
   if (problem !== undefined) reject([], problem);
   const kind = isFields(given) ? kindIn(given) : undefined;
@@ -92,9 +121,12 @@ export function readStack(text: string, file: string): Stack {
   const reject: Reject = (path, message) => {
     if (problems.length < problemsMax) problems.push(source.problem(path, message));
   };
-  const { services, ...others } = isFields(source.value) ? source.value : {};
+  const { services, alerts: givenAlerts, ...others } = isFields(source.value) ? source.value : {};
   for (const key of Object.keys(others))
-    reject([key], `unknown key "${key}"${didYouMean(key, ['services']) || '; a stack file has only "services"'}`);
+    reject(
+      [key],
+      `unknown key "${key}"${didYouMean(key, ['services', 'alerts']) || '; a stack file has only "services" and "alerts"'}`,
+    );
   // An empty file is more likely a failed template than a request to remove everything.
   if (!isFields(services) && problems.length === 0)
     reject(['services'], 'expected "services:", followed by each name and its options; for none, write "services: {}"');
@@ -105,6 +137,11 @@ export function readStack(text: string, file: string): Stack {
     readEntry(name, value, directory, (path, message) => reject(['services', name, ...path], `${name}: ${message}`)),
   );
   checkTogether(entries, (path, message) => reject(['services', ...path], message));
+  const alerts =
+    givenAlerts === undefined ? undefined : readAlerts(givenAlerts, (path, text) => reject(['alerts', ...path], text));
+  for (const { name } of entries)
+    if (alerts?.has(name) === true)
+      reject(['alerts', name], `${name} is the name of a service; give the alert another name`);
   if (problems.length > 0) throw byLine(problems);
-  return { entries, source };
+  return { entries, alerts, source };
 }

@@ -1,9 +1,11 @@
 /** The JSON Schema of a stack file, for editors. `npm run docs` writes it to the manual, which the packages install. */
 import { databaseKinds, type DatabaseName, databaseNames, hasOption } from '@systole/services/databases/kinds';
+import { alertKeys, eventKinds } from '@systole/services/definition/alerts';
 import { fits, optionKeys, serviceOptions } from '@systole/services/definition/options';
 import { definitionSchema } from '@systole/services/definition/schema';
 import { serviceNamePattern } from '@systole/services/definition/validation';
 import { nestedKeys } from './database-entry.ts';
+import { singularKeys } from './file.ts';
 
 export const installedSchema = '/usr/share/doc/systole/docs/reference/stack.schema.json';
 
@@ -25,11 +27,30 @@ const entrySchema = {
   ...definitionSchema,
   properties: {
     ...definitionSchema.properties,
+    ...Object.fromEntries(
+      [...singularKeys].map(([singular, plural]) => [singular, definitionSchema.properties[plural]]),
+    ),
     ...Object.fromEntries(databaseNames.map((kind) => [kind, databaseSchema(kind)])),
   },
   dependentSchemas: Object.fromEntries(
     databaseNames.map((kind) => [kind, { required: ['ip'], propertyNames: { enum: [kind, ...keysBeside(kind)] } }]),
   ),
+};
+
+const oneOrMany = (items: object): object => ({ anyOf: [items, { type: 'array', items }] });
+const byName = { type: 'object', additionalProperties: { type: ['string', 'number', 'boolean'] } };
+
+const alertSchema = {
+  type: 'object',
+  required: ['agent'],
+  properties: {
+    agent: { description: alertKeys.agent, type: 'string' },
+    to: { description: alertKeys.to, ...oneOrMany({ type: 'string' }) },
+    select: { description: alertKeys.select, ...oneOrMany({ enum: eventKinds }) },
+    attributes: { description: alertKeys.attributes, ...byName },
+    meta: { description: alertKeys.meta, ...byName },
+  },
+  additionalProperties: false,
 };
 
 export const stackSchema = {
@@ -43,6 +64,12 @@ export const stackSchema = {
       type: 'object',
       propertyNames: { pattern: serviceNamePattern.source },
       additionalProperties: entrySchema,
+    },
+    alerts: {
+      description: 'The alerts of the cluster, by name. Without this key, they are left alone.',
+      type: 'object',
+      propertyNames: { pattern: serviceNamePattern.source },
+      additionalProperties: alertSchema,
     },
   },
   additionalProperties: false,

@@ -47,7 +47,13 @@ test('a relative path starts in the directory of the file, and standard input ha
 });
 
 test.each([
-  ['  web:\n    unit: nginx', ':3:5: error: web: unknown option "unit"; did you mean "units"?'],
+  ['  web:\n    unitz: nginx', ':3:5: error: web: unknown option "unitz"; did you mean "units"?'],
+  ['  web:\n    unit: a/b', ':3:5: error: web: units: "a/b" is not the name of a unit'],
+  ['  web:\n    units: a\n    unit: b', ':4:5: error: web: specify either unit or units'],
+  ['  {}\nalerts:\n  ops: { to: a@example.com }', ':4:3: error: ops: specify agent'],
+  ['  {}\nalerts:\n  ops:\n    agent: /a\n    too: b', ':6:5: error: ops: unknown option "too"; did you mean "to"?'],
+  ['  {}\nalerts:\n  ops:\n    agent: /a\n    select: disks', ':6:5: error: ops: select: expected nodes or'],
+  ['  web: { unit: a }\nalerts:\n  web: { agent: /a }', ':4:3: error: web is the name of a service'],
   ['  web:\n    units: nginx\n    stateless: no', ':4:5: error: web: stateless: expected true or false'],
   ['  web:\n    units: nginx\n    start-timeout: 03:00', ':4:5: error: web: start-timeout: '],
   ['  web:\n    units: nginx\n    check:', ':4:5: error: web: check: requires a value'],
@@ -92,7 +98,7 @@ test('all errors are listed, and none shows a secret', () => {
 test('the schema accepts a valid file, and no unknown or misplaced option', () => {
   const isValid = new Ajv2020({ strictTypes: false }).compile(stackSchema);
   expect(isValid(parse(example))).toBe(true);
-  for (const entry of [{ unit: 'a' }, { postgresql: {} }, { postgresql: {}, ip: '10.0.0.1', units: 'a' }])
+  for (const entry of [{ unitz: 'a' }, { postgresql: {} }, { postgresql: {}, ip: '10.0.0.1', units: 'a' }])
     expect(isValid({ services: { entry } })).toBe(false);
 });
 
