@@ -156,7 +156,7 @@ export function describeDatabaseSetup(kind: keyof typeof databases): void {
         `rm -r /etc/systole/databases; find ${data} -mindepth 1 -delete; systemctl unmask ${unit}`,
       );
       await cluster.sh('n3', 'systole node online');
-      expect(await cluster.sh('n2', setup)).toContain('n3 is a standby: in sync');
+      await eventually(async () => expect(await output('n2', 'systole status')).toContain('standby n3: in sync'));
       await cluster.sh('n2', `systole service move ${kind} n3`);
       await expectNoLoss();
 

@@ -124,18 +124,14 @@ until grep -q ^disabled ${settings}/start.conf; do kill -0 $!; sleep 0.1; done; 
     await cluster.sh('n2', `rm ${settings}/conf.d/tuning.conf`);
     await cluster.sh('n1', 'systole resource restart database');
 
-    // The primary is lost during a rotation, when only the server has the new password.
-    await cluster.sh(
-      'n1',
-      "echo '*:5432:*:replicator:next' | install -o postgres -m 600 /dev/stdin ~postgres/.pgpass-next-5432",
-    );
+    // A restored dump has brought an old password back.
     const isSynchronous = async (node: string): Promise<void> =>
       expect(await output(node, 'runuser -u postgres -- psql -c "TABLE pg_stat_replication"')).toContain(' sync ');
     await eventually(async () => expect(await output('n1', 'systole resilience')).toMatch(/^(?:Probably s|S)urvives/m));
-    await sql("ALTER ROLE replicator PASSWORD 'next'");
+    await sql("ALTER ROLE replicator PASSWORD 'old'");
     await cluster.sh('n1', 'systole resource move database n2');
     await eventually(() => isSynchronous('n2'));
-    expect((await passwords())[0]).toBe('next');
+    expect(await passwords()).toEqual(rotated);
   });
 
   test('encrypts a running pair whose servers have ssl=off, and ignores no option', async () => {

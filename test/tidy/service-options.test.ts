@@ -26,6 +26,7 @@ const evidence: Readonly<Record<OptionKey, Evidence>> = {
   standby: [postgresql, '--standby', 'is no longer a standby'],
   tls: [postgresql, '--no-tls', 'hostssl'],
   allow: [postgresql, '--allow', 'pg_hba.conf'],
+  databases: ['netns/database-nodes.test.ts', '--create-database', 'SELECT number FROM orders'],
   cluster: [databases, 'cluster: 15/second', '-p 5433'],
   'server-config': [databases, 'server-config: /etc/redis/redis-second.conf', '-p 6380'],
   ip: [discovery, '--ip 198.51.100.7/32', 'address show side'],

@@ -159,6 +159,8 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'run.failed': 'A file in the run directory could not be written.',
   'schedule.failed': 'The policy engine crashed or exceeded its deadline.',
   'schedule.outdated': 'The cluster state keeps changing faster than the policy engine runs, which delays recovery.',
+  'database.prepared': "A node has changed its files, units or accounts to match a database's definition.",
+  'database.unprepared': "A node could not apply a database's definition.",
   'service.dataMounts': 'A service was found to keep data on a mount, and now starts only if that is mounted.',
   'service.dataNode': 'A service was bound to the node that has its local data, or no longer has such data.',
   'service.versionFailed': "A node could not fetch, install, test or undo a version of a service's files or release.",

@@ -27,6 +27,8 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'version.failed':
     'A node could not install the current files or release of a service, and runs it only as a last resort.',
   'copies.outdated': 'DRBD data on some nodes is outdated, so they cannot be promoted.',
+  'database.unprepared':
+    "A node could not apply a database's definition: its credentials, units, configuration files or accounts.",
   'job.failed': 'The last run of a job has failed or timed out.',
   'job.interrupted': 'A failover, a move or a stop has interrupted the last run of a job.',
   'job.missed': 'A run of a job is more than a minute overdue, or a timer unit was not active at its due time.',

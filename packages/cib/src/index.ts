@@ -189,6 +189,7 @@ export * from './configuration/certificates.ts';
 export * from './configuration/local-data.ts';
 export * from './changes/unfinished-once.ts';
 export * from './configuration/versions.ts';
+export * from './configuration/preparation.ts';
 export * from './configuration/reachability.ts';
 export * from './configuration/constraint-purpose.ts';
 export { isUnmarkedAddressGroup } from './configuration/service-inference.ts';

@@ -63,6 +63,8 @@ export interface StartProcess {
   readonly onFailure?: readonly string[];
   /** If the process fails, the host masks the secrets of this environment in its output. */
   readonly environmentOf?: EnvironmentSource;
+  /** The operation that an agent runs, unless it is recurring. The host may prepare the node for it first. */
+  readonly action?: { readonly resource: string; readonly operation: string };
 }
 
 /** Where a service gets environment variables that are not in the cluster's configuration. */

@@ -269,6 +269,7 @@ export class Runner {
       mark: this.#context.markOf(state),
       ...failureLogCommand(located, operation, places),
       ...serviceEnvironment(context, located),
+      ...(intervalMs === 0 && { action: { resource, operation } }),
       // With on-fail=block an operator must intervene, so leave the hung processes for inspection.
       ...(metaOf(run, 'on_fail')?.toLowerCase() === 'block' ? { sparesChildren: true } : {}),
     });

@@ -3,6 +3,7 @@ import process from 'node:process';
 import { json } from 'node:stream/consumers';
 import { Client } from '@systole/api/client';
 import { isDatabaseTask, isVersionTask, isVolumeTask, type Task } from '@systole/procedures/task';
+import { removeSharedState } from './databases/shared-state.ts';
 import { runDatabaseTask } from './databases/tasks.ts';
 import { runTask } from './postgresql/tasks.ts';
 import { socketTransport } from './system/socket-transport.ts';
@@ -19,6 +20,8 @@ const { task, socket, state, agents } = (await json(process.stdin)) as {
 function run(): unknown {
   if (isVersionTask(task)) return runVersionTask(task, state);
   if (isVolumeTask(task)) return runVolumeTask(task, agents);
+  // What an earlier database of this name has left must not replace the settings that this setup has checked.
+  if (task.name === 'postgresql-stop') removeSharedState(task.input.resource);
   const host = { client: new Client(socketTransport(socket)), state };
   return isDatabaseTask(task) ? runDatabaseTask(task, host) : runTask(task, host);
 }

@@ -1,5 +1,6 @@
 /** The inputs and results of the tasks of `redis setup` and `mariadb setup`. */
 import type { DatabaseSurveyRequest } from '@systole/api';
+import type { Preparation } from './preparation-task.ts';
 
 export type DatabaseKind = DatabaseSurveyRequest['kind'];
 
@@ -62,10 +63,9 @@ export interface ServerHandover extends DatabaseServer {
 
 export interface DatabaseTaskInputs {
   readonly 'database-survey': DatabaseSurveyRequest;
-  readonly 'database-read-login': DatabaseServer;
+  readonly 'database-read-login': Pick<Preparation, 'kind' | 'resource' | 'parameters'>;
+  readonly 'database-prepare': Preparation;
   /** Prepares a stand-alone server, and stops it. */
   readonly 'database-hand-over': ServerHandover;
   readonly 'database-restore': ServerHandover;
-  /** Gives a server that the cluster already runs its credentials, and masks its unit. */
-  readonly 'database-repair': DatabaseServer & Pick<ServerHandover, 'source'>;
 }

@@ -49,11 +49,6 @@ export interface StandbySetup extends ServerSetup {
   readonly isReplaced?: boolean;
 }
 
-export interface ServerRepair extends PairMember {
-  /** Only on the primary: the lines to add to `pg_hba.conf`. The standby gets them from there. */
-  readonly rules?: readonly string[];
-}
-
 /** What a standby must have to hold a copy of the primary. */
 export interface CopySource {
   readonly bytes: number;
@@ -180,9 +175,7 @@ interface TaskInputs extends DatabaseTaskInputs {
   /** With `isOptional`, data that does not fit is left on the disk. */
   readonly 'volume-export': DataDirectories & LocalCopy & { readonly isOptional: boolean };
   readonly 'postgresql-survey': PostgresqlSurveyRequest;
-  readonly 'postgresql-repair': ServerRepair;
   readonly 'postgresql-allow-rewind': PairMember;
-  readonly 'postgresql-read-login': Pick<PairMember, 'parameters'>;
   readonly 'postgresql-check-restart': Pick<PairMember, 'parameters'>;
   readonly 'postgresql-prepare-primary': PrimarySetup;
   readonly 'postgresql-restore-primary': PrimarySetup;
@@ -191,8 +184,6 @@ interface TaskInputs extends DatabaseTaskInputs {
   readonly 'postgresql-stop': ServerSetup;
   readonly 'postgresql-await-tls': PairMember;
   readonly 'postgresql-require-tls': PairMember;
-  readonly 'postgresql-new-password': PairMember;
-  readonly 'postgresql-fetch-password': PairMember;
 }
 
 /** Every task can be repeated, also after it was interrupted. */

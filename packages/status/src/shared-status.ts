@@ -13,6 +13,7 @@ import { databaseFindings } from '@systole/diagnostics/findings/kept-data';
 import { mariadbFindings } from '@systole/diagnostics/findings/mariadb';
 import { localDataIn } from '@systole/diagnostics/findings/local-data';
 import { postgresqlFindings } from '@systole/diagnostics/findings/postgresql';
+import { preparationFindings } from '@systole/diagnostics/findings/preparation';
 import { volumeFindings } from '@systole/diagnostics/findings/volume-copies';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import { defined } from '@systole/kernel';
@@ -205,6 +206,7 @@ export class SharedStatus {
         ...postgresqlFindings(node.cib),
         ...databaseFindings(node.cib),
         ...mariadbFindings(node.cib),
+        ...preparationFindings(node.cib),
         ...volumeFindings(node.cib),
       ],
       ...memberFacts(messaging, (id) => node.nodeName(id)),

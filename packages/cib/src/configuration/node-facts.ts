@@ -3,6 +3,7 @@ import { formatLeases, type Lease, parseLeases } from '../model/leases.ts';
 import type { PresentedCertificate } from './certificates.ts';
 import { type FactSchema, fields, flag, json, text, time } from './fact-schemas.ts';
 import { type AddressHold, type LinkProblem, linkProblemKinds } from './floating-addresses.ts';
+import type { PreparationReport } from './preparation.ts';
 import type { ReachabilityVerdict } from './reachability.ts';
 import { type VersionReports, versionStates } from './versions.ts';
 
@@ -78,6 +79,9 @@ const areCertificates = (all: readonly PresentedCertificate[]): boolean =>
     ({ subject, validFrom, validTo }) => typeof subject === 'string' && isListOf([validFrom, validTo], 'number'),
   );
 
+const isPreparationReport = ({ moment, databases = [], problem = '' }: PreparationReport): boolean =>
+  isListOf([moment, problem], 'string') && isListOf(databases, 'string');
+
 /** A node without anything to report has no attribute. */
 export const nodeFacts = {
   /** The interface of a floating address cannot serve it. */
@@ -127,6 +131,8 @@ export const nodeFacts = {
   probes: { name: '#probes-', schema: json(isProbeReport) },
   /** The TLS certificates that the node's instance of a service presents. */
   certificates: { name: '#certificates-', schema: json(areCertificates, 'list') },
+  /** The result of the node's latest preparation for a database. */
+  preparation: { name: '#prepared-', schema: json(isPreparationReport) },
   /** What only the node itself can know about its ability to take over. */
   readiness: { name: '#readiness', schema: json(isReadiness, 'short lists') },
   /** On the DC: the result of the latest standby checks. */

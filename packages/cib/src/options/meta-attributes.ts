@@ -171,6 +171,18 @@ export const resourceMeta = {
     type: text,
     help: "The nodes that were down when a service's program was last changed. They report its missing files even if they have never had them",
   },
+  'systole-rotation': {
+    type: text,
+    help: 'The version of the replication password of a database, from which each node derives the password. "service rotate-password" sets it',
+  },
+  allow: {
+    type: text,
+    help: 'The networks from which a PostgreSQL database admits clients. Each node adds the missing lines to its pg_hba.conf',
+  },
+  databases: {
+    type: text,
+    help: 'The databases that the primary of PostgreSQL or MariaDB creates, each with an owner of the same name',
+  },
   'systole-defaults': {
     type: text,
     help: "The timeouts and the files that the service commands have found for a service's program. Editing it does not change the service",

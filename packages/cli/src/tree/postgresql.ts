@@ -36,7 +36,7 @@ export const postgresql: Level = {
       summary: 'give the replication user a new random password, on every node',
       safety: 'bypasses-daemon',
       details:
-        'Run it as root on the primary, while all nodes are online. Neither clients nor replication are interrupted. ' +
+        'This is "service rotate-password NAME". As root on the primary, it also lists other open sessions of that user. ' +
         'Other programs that log in as this user, such as backups, need the new password from ~postgres/.pgpass.',
       options: postgresqlOptions,
       changesMachine: true,

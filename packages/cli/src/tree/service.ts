@@ -279,6 +279,18 @@ export const service: Level = {
         (await import('../commands/service/volume-repair.ts')).promote(context, name, node),
     },
     {
+      word: 'rotate-password',
+      summary: 'give a PostgreSQL, MariaDB or Redis database a new replication password',
+      safety: 'harmless',
+      needsCluster: true,
+      details:
+        'Neither clients nor replication are interrupted. A node that is down gets the password before it starts its server. ' +
+        'The passwords of the applications stay as they are.',
+      examples: ['systole service rotate-password db'],
+      arguments: [one('NAME', 'resource')],
+      run: async (context, args) => (await import('../commands/service/change.ts')).rotatePassword(context, args),
+    },
+    {
       word: 'abandon-data',
       summary: 'give up the local data of a service, and run it on another node with the files there',
       safety: { simulatedAs: 'import' },

@@ -278,6 +278,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   const checks = [
     ...restartChecks.periodicChecks,
     ...versions.periodicChecks,
+    started.preparer.periodicCheck,
     ...certificateWatch({
       node,
       sockets: started.socketFinder,

@@ -62,6 +62,7 @@ import type { Takeover } from '../host/takeover/takeover.ts';
 import { VersionTransfer } from '../host/versions/version-transfer.ts';
 import { ownMetrics } from '../http/metrics.ts';
 import type { Storage } from './open-storage.ts';
+import { NodePreparer } from '../host/node-preparer.ts';
 import { publishVolumeSecret } from './volume-secret.ts';
 
 /** How long an overdue reset waits for its cause to reach the disk. A second copy is running meanwhile. */
@@ -280,7 +281,18 @@ export async function startNode(
   });
   const answers = new Answers(places);
   const addressProber = announcer.openProber((input) => later.daemon?.give(input));
+  const preparer: NodePreparer = new NodePreparer({
+    node,
+    isCurrent: () => node.controller.state.isAgreed && node.controller.state.quorum === 'held',
+    prepare: (...request) => tasks.prepare(...request),
+    publish: (update) => daemon.request(update),
+    record: (level, event, text, fields) => {
+      log[level]({ subsystem: 'node', event, ...fields }, text);
+      history.events.add({ at: systemClock.wall(), level, subsystem: 'node', event, text, fields });
+    },
+  });
   const daemon = new Daemon({
+    beforeAction: (effect) => preparer.beforeAction(effect),
     clientProber,
     addressProber,
     connections: new ConnectionWatcher({
@@ -376,6 +388,7 @@ export async function startNode(
     version,
     packages,
     tasks,
+    preparer,
     daemon,
     consolePeers,
     answers,

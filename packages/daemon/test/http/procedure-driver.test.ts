@@ -3,6 +3,7 @@ import type { Logger } from '@systole/linux/system/log';
 import { progressOf, withProgress } from '@systole/procedures/driven-record';
 import type { Task } from '@systole/procedures/task';
 import { expect, test, vi } from 'vitest';
+import { configured } from '../../../cli/test/support.ts';
 import { procedureDriver } from '../../src/startup/procedure-driver.ts';
 import { OneNode } from './one-node.ts';
 
@@ -18,6 +19,8 @@ async function driven(kind: string, input: unknown, ...failing: readonly string[
   const driver = procedureDriver(one.backend, { execute }, { warn });
   const common = { runId: 'a', node: 'n1', holder: 'n1', user: 'root', command: 'postgresql setup', startedAt: 0 };
   const stored = { ...common, kind, step: 'starting', data: { input: JSON.stringify(input) } };
+  const configuration = configured('primitive db ocf:systole:dummy', one.node.cib.configuration);
+  await one.client('root').replace(configuration, { override: 'force' });
   const { cib } = one.node;
   await one.client('root').change(diff(cib, withProcedure(cib, withProgress(stored, { position: 0 }))));
   const procedure = await vi.waitUntil(
@@ -65,10 +68,10 @@ test('a rollback that fails keeps the turn', async () => {
 });
 
 test('a step that cannot be undone is not reported as rolled back', async () => {
-  const rotation = { primary: 'n1', peer: 'n2', hasStandby: true };
-  expect(await driven('postgresql-password', rotation, 'new-password')).toEqual({
-    executed: ['new-password'],
-    step: 'changing the password on n1',
-    failure: 'postgresql-new-password failed',
+  const encryption = { resource: 'db', primary: 'n1', standbys: [], before: null };
+  expect(await driven('postgresql-encrypt', encryption, 'require-tls')).toEqual({
+    executed: ['await-tls', 'require-tls'],
+    step: 'changing pg_hba.conf on n1',
+    failure: 'postgresql-require-tls failed',
   });
 });

@@ -10,6 +10,7 @@ import {
   type Primitive,
   type Resource,
   resourcesWithin,
+  rotationMetaName,
   traitsOf,
   unconditionalValues,
   unfinishedOnceMetaName,
@@ -129,13 +130,26 @@ function withUnfinishedOnce(live: Configuration, wanted: Configuration): Configu
   return { ...wanted, resources };
 }
 
+/** An undo must not bring back a revoked password. */
+function withRotations({ resources: live }: Configuration, wanted: Configuration): Configuration {
+  const rotationOf = (top: Resource | undefined): string | undefined =>
+    unconditionalValues(top?.meta ?? []).get(rotationMetaName);
+  const resources = wanted.resources.map((top) => {
+    const rotation = top.kind === 'clone' ? rotationOf(live.find(({ id }) => id === top.id)) : undefined;
+    return rotation === undefined || rotation === rotationOf(top)
+      ? top
+      : withMeta(top, { [rotationMetaName]: rotation });
+  });
+  return resources.every((top, index) => top === wanted.resources[index]) ? wanted : { ...wanted, resources };
+}
+
 /** Gives a configuration that replaces `live` the records that it would lose. */
 export function withDataRecords(
   live: Configuration,
   replacement: Configuration,
   earlier?: Iterable<Configuration>,
 ): Configuration {
-  const wanted = withUnfinishedOnce(live, withVersions(live, replacement));
+  const wanted = withUnfinishedOnce(live, withVersions(live, withRotations(live, replacement)));
   const lost = Map.groupBy(lostRecords(live, wanted, earlier), ({ top }) => top);
   if (lost.size === 0) return wanted;
   const resources = wanted.resources.map((top): Resource => {

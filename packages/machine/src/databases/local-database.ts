@@ -1,5 +1,6 @@
-/** What the setup's tasks need from the Redis or MariaDB server of this machine. */
+/** What the setup and the preparation of a node need from the Redis or MariaDB server of this machine. */
 import type { DatabaseFacts } from '@systole/procedures/database-task';
+import type { NodeDriver } from './node-driver.ts';
 
 export interface LocalDatabase {
   readonly parameters: DatabaseFacts['parameters'];
@@ -23,6 +24,9 @@ export interface LocalDatabase {
   sharedSettings(): Promise<Readonly<Record<string, string>>>;
   /** Changes its configuration for the cluster. A standby gets the primary's `shared` settings. */
   configure(shared: Readonly<Record<string, string>> | undefined): Promise<void>;
+  /** Makes the agent replace the data with a copy, because the server may have run outside the cluster. */
+  distrustData?(): Promise<void>;
+  readonly provideApplication?: NonNullable<NodeDriver['provideApplication']>;
   restoreSettings(isPrimary: boolean): Promise<void>;
   /** Deletes the accounts that the agent has stored in the data. Requires a running server. */
   removeAccounts?(): void;

@@ -12,6 +12,7 @@ import { checkMariadb, type RunningMariadb, seriesOf } from '@systole/services/d
 import { runAs } from '../postgresql/local-server.ts';
 import { runFile, runFileSync } from '../system/run-file.ts';
 import type { LocalDatabase } from './local-database.ts';
+import { provideApplication } from './mariadb-applications.ts';
 import { MariadbClient } from './mariadb-client.ts';
 import { installFiles, restoreFiles, sharedFiles } from './mariadb-option-files.ts';
 
@@ -122,8 +123,10 @@ export async function localMariadb(given: LocalDatabase['parameters']): Promise<
     },
     sharedSettings: () => Promise.resolve(sharedFiles(settings, options)),
     configure: async (shared) => {
-      if (shared === undefined) return;
-      await installFiles(settings, shared);
+      if (shared !== undefined) await installFiles(settings, shared);
+    },
+    provideApplication: (application, file) => provideApplication(server, application, file),
+    distrustData: async () => {
       const { work } = layoutOf(await readOptions(run, settings));
       if (existsSync(work)) runAs(settings.user, ['sh', '-ec', ': >"$0/$1"; sync "$0"', work, unverified]);
     },

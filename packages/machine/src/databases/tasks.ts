@@ -1,28 +1,50 @@
-/** What the daemon does to this machine's Redis or MariaDB server during a setup. Every task can be repeated. */
+/** What the daemon does to this machine's database servers. Every task can be repeated. */
 import { rmSync, statfsSync } from 'node:fs';
 import type { Client, DatabaseSurveyRequest, ReplicationLogin } from '@systole/api';
 import { defined, SystoleError } from '@systole/kernel';
 import type { DatabaseAnswer, DatabaseServer, ServerHandover } from '@systole/procedures/database-task';
+import type { Preparation } from '@systole/procedures/preparation-task';
 import type { DatabaseTask } from '@systole/procedures/task';
-import { credentialsDirectory, databaseKinds } from '@systole/services/databases/kinds';
+import { databaseKinds } from '@systole/services/databases/kinds';
 import { runFileSync } from '../system/run-file.ts';
-import { fingerprintOf, newSecrets, readSecrets, storeSecrets } from './credentials.ts';
+import { coreDriver } from './core-driver.ts';
+import { credentialsOf, fingerprintOf, newSecrets, readSecrets, storeSecrets } from './credentials.ts';
 import type { LocalDatabase } from './local-database.ts';
 import { localMariadb } from './mariadb.ts';
+import type { NodeDriver } from './node-driver.ts';
+import { nodeStore } from './node-store.ts';
+import { postgresqlDriver } from './postgresql-driver.ts';
+import { prepareNode } from './prepare.ts';
 import { localRedis } from './redis.ts';
+import { readSharedState, removeSharedState } from './shared-state.ts';
 import { maskUnits, stopUnits, systemctl, unitState, unmaskedCompanions } from './units.ts';
 
 const find = async ({ kind, parameters }: DatabaseServer): Promise<LocalDatabase | undefined> =>
   kind === 'redis' ? await localRedis(parameters) : await localMariadb(parameters);
 
-const directoryOf = ({ resource, parameters }: DatabaseServer): string =>
-  parameters['credentials'] ?? credentialsDirectory(resource);
+type Described = Pick<Preparation, 'kind' | 'resource' | 'parameters'>;
+
+/** Undefined if the server is not installed. */
+async function driverOf({ kind, ...database }: Described): Promise<NodeDriver | undefined> {
+  if (kind === 'postgresql') return postgresqlDriver(database);
+  const server = await find({ kind, ...database });
+  return server && coreDriver(server, credentialsOf(database));
+}
+
+/** A node that has not installed the database's configuration yet must not share the package's. */
+async function readLogin(database: Described): Promise<ReplicationLogin> {
+  const { isRestored: _isRestored, ...shared } = readSharedState(database.resource) ?? {
+    ...(await (await driverOf(database))?.share()),
+  };
+  return { ...shared, ...defined({ credentials: readSecrets(credentialsOf(database)) }) };
+}
 
 async function survey(request: DatabaseSurveyRequest): Promise<DatabaseAnswer> {
   const server = await find(request);
   if (server === undefined) return {};
   if (request.isRehearsal === true) return defined({ rehearsalFailure: await server.rehearse?.() });
-  const secrets = readSecrets(directoryOf(request));
+  // A node without a server may have the credentials too, for the applications.
+  const secrets = readSharedState(request.resource) === undefined ? readSecrets(credentialsOf(request)) : undefined;
   const hasCredentials = secrets !== undefined;
   const { bavail, bsize } = statfsSync(server.dataDirectory);
   return {
@@ -67,7 +89,11 @@ async function handOver(server: LocalDatabase, input: ServerHandover, client: Cl
   if (input.source === undefined) await server.configure(undefined);
   await server.stop(() => stopUnits(server));
   maskUnits(server);
-  if (input.source !== undefined) await server.configure(settings ?? {});
+  if (input.source !== undefined) {
+    await server.configure(settings ?? {});
+    await server.distrustData?.();
+  }
+  removeSharedState(input.resource);
 }
 
 async function restore(server: LocalDatabase, { parameters, before, source }: ServerHandover): Promise<void> {
@@ -90,18 +116,16 @@ export async function runDatabaseTask(
   { client }: { readonly client: Client },
 ): Promise<object | void> {
   if (task.name === 'database-survey') return await survey(task.input);
+  if (task.name === 'database-read-login') return await readLogin(task.input);
+  if (task.name === 'database-prepare')
+    return await prepareNode(task.input, await driverOf(task.input), nodeStore(task.input, client));
   const server = await find(task.input);
   if (server === undefined)
     throw new SystoleError('failed', `${databaseKinds[task.input.kind].title} is not installed`);
   switch (task.name) {
-    case 'database-read-login':
-      return defined({ credentials: readSecrets(directoryOf(task.input)), settings: await server.sharedSettings() });
     case 'database-hand-over':
       return await handOver(server, task.input, client);
     case 'database-restore':
       return await restore(server, task.input);
-    case 'database-repair':
-      await provideCredentials(server, task.input, client);
-      return maskUnits(server);
   }
 }

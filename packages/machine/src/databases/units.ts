@@ -4,7 +4,7 @@ import { SystoleError } from '@systole/kernel';
 import { runFileSync } from '../system/run-file.ts';
 import type { LocalDatabase } from './local-database.ts';
 
-const hasSystemd = (): boolean => existsSync('/run/systemd/system');
+export const hasSystemd = (): boolean => existsSync('/run/systemd/system');
 
 export function systemctl(verb: string, unit: string | undefined): void {
   if (unit === undefined || !hasSystemd()) return;
@@ -18,6 +18,9 @@ export function unitState(unit: string | undefined): string | undefined {
   const state = unit !== undefined && hasSystemd() ? runFileSync('systemctl', ['is-enabled', unit]).stdout.trim() : '';
   return state === '' || state === 'not-found' ? undefined : state;
 }
+
+export const isUnitActive = (unit: string | undefined): boolean =>
+  unit !== undefined && hasSystemd() && runFileSync('systemctl', ['is-active', '--quiet', unit]).status === 0;
 
 /** An alias of a masked unit is reported as masked, although it has no mask of its own. */
 export const unmaskedCompanions = ({ companions }: LocalDatabase): readonly string[] =>

@@ -45,6 +45,16 @@ export function describeCluster(
 
 export const readHba = (server: LocalServer): string => readConfig(server, readSetting(server, 'hba_file'));
 
+/** Undefined while the server's configuration has an error. */
+export function readableHba(server: LocalServer): string | undefined {
+  try {
+    return readHba(server);
+  } catch (error) {
+    if (error instanceof SystoleError) return undefined;
+    throw error;
+  }
+}
+
 export function editHba(server: LocalServer, edit: (text: string) => string): void {
   const path = readSetting(server, 'hba_file');
   const before = readConfig(server, path);
@@ -86,10 +96,15 @@ function systemctl(...args: readonly string[]): void {
     throw new SystoleError('failed', `systemctl ${args.join(' ')} failed: ${error?.message ?? stderr.trim()}`);
 }
 
-const unitOf = ({ config }: LocalServer): string =>
+export const isDebianLayout = ({ config }: LocalServer): boolean => config.startsWith(`${settingsRoot}/`);
+
+export const unitOf = ({ config }: LocalServer): string =>
   `postgresql@${relative(settingsRoot, dirname(config)).replace('/', '-')}`;
 
 const startFile = ({ config }: LocalServer): string => join(dirname(config), 'start.conf');
+
+export const isDisabled = (server: LocalServer): boolean =>
+  existsSync(startFile(server)) && /^\s*disabled/m.test(readConfig(server, startFile(server)));
 
 export const stopUnit = (server: LocalServer): void => systemctl('stop', unitOf(server));
 

@@ -94,6 +94,9 @@ export const hasDatabase = ({ data }: LocalServer): boolean => existsSync(join(d
 export const isRunning = ({ owner, bin, data }: LocalServer): boolean =>
   spawnAs(owner, [join(bin, 'pg_ctl'), 'status', '-D', data]).status === 0;
 
+/** It must be running. */
+export const isPrimary = (server: LocalServer): boolean => query(server, 'SELECT pg_is_in_recovery()') === 'f';
+
 const control = ({ owner, bin, data }: LocalServer, ...args: readonly string[]): string =>
   runAs(owner, [join(bin, 'pg_ctl'), ...args, '-s', '-w', '-t', String(controlTimeoutS), '-D', data]);
 

@@ -2,12 +2,12 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Client, ReplicationLogin } from '@systole/api';
-import { defined, SystoleError } from '@systole/kernel';
-import type { PairMember, PrimarySetup, ServerRepair, StandbySetup, Task } from '@systole/procedures/task';
+import { SystoleError } from '@systole/kernel';
+import type { PairMember, PrimarySetup, StandbySetup, Task } from '@systole/procedures/task';
 import { overwriteProblems } from '@systole/services/postgresql/checks';
 import { standbyRules, withoutRules, withRules, withTlsOnly } from '@systole/services/postgresql/hba';
 import { agentDirectories } from './agent-state.ts';
-import { disableUnit, editHba, listenEverywhere, readHba, readSetting, restoreStandAlone, stopUnit } from './debian.ts';
+import { disableUnit, editHba, listenEverywhere, readHba, restoreStandAlone, stopUnit } from './debian.ts';
 import {
   askPrimary,
   isAgentSlot,
@@ -20,14 +20,7 @@ import {
   whileRunning,
 } from './local-server.ts';
 import { accessOf } from './own-address.ts';
-import {
-  allowRewind,
-  dropUser,
-  provideUser,
-  replacePassword,
-  storedPassword,
-  storePassword,
-} from './replication-user.ts';
+import { allowRewind, dropUser, provideUser, storePassword } from './replication-user.ts';
 import { startupErrors } from './startup-check.ts';
 import { storedContents, surveyServer } from './survey.ts';
 import { awaitTls } from './tls.ts';
@@ -45,8 +38,6 @@ export async function runTask(
   if (task.name === 'postgresql-survey') return surveyServer(task.input);
   const server = serverOf(new Map(Object.entries(task.input.parameters)));
   switch (task.name) {
-    case 'postgresql-read-login':
-      return defined({ password: storedPassword(server), hba: readableHba(server) });
     case 'postgresql-check-restart':
       return isRunning(server) ? startupErrors(server, task.input.parameters['start_opt']) : [];
     case 'postgresql-prepare-primary':
@@ -66,28 +57,12 @@ export async function runTask(
       stopUnit(server);
       if (task.input.before.isRunning) stop(server);
       return disableUnit(server);
-    case 'postgresql-repair':
-      return await repair(server, task.input, host);
     case 'postgresql-allow-rewind':
       return allowRewind(server);
     case 'postgresql-await-tls':
       return await awaitTls(server);
     case 'postgresql-require-tls':
       return editHba(server, (text) => withTlsOnly(text, server.owner));
-    case 'postgresql-new-password':
-      return replacePassword(server);
-    case 'postgresql-fetch-password':
-      return void (await fetchLogin(host.client, server, task.input));
-  }
-}
-
-/** The password is needed even while the server's configuration has an error. */
-function readableHba(server: LocalServer): string | undefined {
-  try {
-    return readHba(server);
-  } catch (error) {
-    if (error instanceof SystoleError) return undefined;
-    throw error;
   }
 }
 
@@ -129,19 +104,6 @@ async function prepareStandby(server: LocalServer, setup: StandbySetup, host: Ta
   if (wanted !== own) save();
   editHba(server, () => wanted);
   listenEverywhere(server);
-}
-
-async function repair(server: LocalServer, { rules, ...member }: ServerRepair, host: TaskHost): Promise<void> {
-  if (rules === undefined) {
-    const { hba } = await fetchLogin(host.client, server, member);
-    editHba(server, (own) => standbyRules(own, hba ?? own, { ...accessOf(server), user: undefined }));
-    stopUnit(server);
-  } else {
-    provideUser(server);
-    editHba(server, (text) => withRules(text, rules));
-  }
-  if (!readSetting(server, 'listen_addresses').includes(server.address)) listenEverywhere(server);
-  disableUnit(server);
 }
 
 function restorePrimary(server: LocalServer, { resource, before, rules, hasRole, standbyNames }: PrimarySetup): void {

@@ -57,23 +57,37 @@ export const checkStatements = (secret: string): readonly string[] => [
   ...localAccount('check', secret, `SELECT, INSERT, UPDATE, CREATE ON ${checkName}`),
 ];
 
+type RemoteAccount = 'monitor' | 'replica';
+
+/** During a rotation, an account has two passwords. */
+export function identification(account: RemoteAccount, secrets: readonly string[]): string {
+  const passwords = secrets.map((secret) => `'${passwordFor(account, secret)}'`);
+  return passwords.length === 1
+    ? `IDENTIFIED BY ${passwords.join()}`
+    : `IDENTIFIED VIA ${passwords.map((one) => `mysql_native_password USING PASSWORD(${one})`).join(' OR ')}`;
+}
+
 /** Each statement takes the account's name and its host. The first one makes it work. CONNECTION ADMIN may log in at max_connections. */
-export function remoteAccountStatements(account: 'monitor' | 'replica', secret: string): readonly string[] {
+export function remoteAccountStatements(account: RemoteAccount, secrets: readonly string[]): readonly string[] {
   const privileges = account === 'replica' ? 'REPLICATION SLAVE' : 'BINLOG MONITOR, SLAVE MONITOR, CONNECTION ADMIN';
   return [
-    `GRANT ${privileges} ON *.* TO ?@? IDENTIFIED BY '${passwordFor(account, secret)}' REQUIRE SSL`,
+    `GRANT ${privileges} ON *.* TO ?@? ${identification(account, secrets)} REQUIRE SSL`,
     'ALTER USER ?@? PASSWORD EXPIRE NEVER ACCOUNT UNLOCK',
     ...(account === 'monitor' ? ['GRANT SELECT (db, name, status) ON mysql.event TO ?@?'] : []),
   ];
 }
 
-/** The statements of `--init-file`, one on each line. `gtids` is the state of a copy that starts for the first time. */
-export function initStatements(secret: string, gtids: string | undefined): string {
+/** The statements of `--init-file`, one on each line. `gtids` is the state of a copy that starts for the first time. `shared` are the secrets between the nodes. */
+export function initStatements(
+  secret: string,
+  gtids: string | undefined,
+  shared: readonly string[] = [secret],
+): string {
   return [
     `SET SESSION sql_log_bin = 0, autocommit = 1, sql_mode = '', sql_safe_updates = 0, sql_big_selects = 1, enforce_storage_engine = NULL`,
     'SET SESSION TRANSACTION READ WRITE',
     ...(gtids === undefined ? [] : ['RESET MASTER', `SET GLOBAL gtid_binlog_state = '${gtids}'`]),
-    ...remoteAccountStatements('monitor', secret).map((one) => one.replace('?@?', `'${accounts.monitor}'@'%'`)),
+    ...remoteAccountStatements('monitor', shared).map((one) => one.replace('?@?', `'${accounts.monitor}'@'%'`)),
     ...checkStatements(secret),
     // Last, so that the agent's login proves that all statements have succeeded.
     ...toolAccountStatements(secret),

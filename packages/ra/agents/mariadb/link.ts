@@ -3,6 +3,7 @@
  * thread starts while both are stopped, so the mark `threads` has their IDs: the log is intact while one of them still exists. Once the
  * standby has stopped receiving, the mark `received` has all that it may have confirmed, and `draining` what it is applying.
  */
+import { passwordsDigest } from '../../drivers/replication/credentials.ts';
 import { upstreamAddress } from '../../drivers/replication/upstream.ts';
 import { wordsOf } from '../../src/replication/member.ts';
 import { accounts, passwordFor } from './accounts.ts';
@@ -20,6 +21,8 @@ export interface Link {
   readonly isIntact: boolean;
   readonly receives: boolean;
   readonly applies: boolean;
+  /** Changing it would stop the link, and commits with it, so a rotation leaves it until it is rejected. */
+  readonly hasOldPassword: boolean;
 }
 
 /** How long an operation waits for the relay log to be applied: before the position is published, and afterwards. */
@@ -38,6 +41,7 @@ const temporary = new Set([
 const damagedRelayLog = 1594;
 const unreadableBinaryLog = 1236;
 const tlsFailure = 2026;
+const accessDenied = 1045;
 
 export const slaveStatus = async (session: Session): Promise<Row | undefined> =>
   (await session.query('SHOW SLAVE STATUS'))[0];
@@ -47,9 +51,12 @@ export const errorOf = ({ status }: Link, thread: 'IO' | 'SQL'): number => Numbe
 export const hasOtherData = (link: Link): boolean => !temporary.has(errorOf(link, 'SQL'));
 export const lacksLog = (link: Link): boolean => errorOf(link, 'IO') === unreadableBinaryLog;
 
+const loginOf = (server: MariadbServer): string => passwordsDigest(server.sharedSecrets.slice(0, 1));
+
 /** Whether the link must be set up again. Starting a thread fixes only a temporary error. */
 export const isSpent = (link: Link): boolean =>
   !link.isIntact ||
+  (link.hasOldPassword && errorOf(link, 'IO') === accessDenied) ||
   errorOf(link, 'IO') === tlsFailure ||
   (!link.applies && (hasOtherData(link) || [0, damagedRelayLog].includes(errorOf(link, 'SQL')))) ||
   (!link.receives && (lacksLog(link) || errorOf(link, 'IO') === 0));
@@ -108,7 +115,8 @@ export async function readLink(server: MariadbServer): Promise<Link | undefined>
   const isIntact = known === drained ? !receives : threads.some((id) => wordsOf(known).includes(id));
   if (!isIntact) for (const name of ['synchronized', 'threads', 'draining']) marks.delete(name);
   else if (known !== drained) marks.set('threads', threads.join(' '));
-  return status && { status, isIntact, receives, applies: status['Slave_SQL_Running'] === 'Yes' };
+  const hasOldPassword = marks.get('login') !== loginOf(server);
+  return status && { status, isIntact, receives, hasOldPassword, applies: status['Slave_SQL_Running'] === 'Yes' };
 }
 
 /** Starts the thread that an error has stopped. The other one is running. */
@@ -240,16 +248,18 @@ export async function startLink(server: MariadbServer, primary: string): Promise
     'SET GLOBAL rpl_semi_sync_master_enabled = OFF, GLOBAL rpl_semi_sync_slave_enabled = ON, GLOBAL gtid_slave_pos = @@gtid_binlog_pos',
   );
   await enforceStandbySettings(server);
+  const login = loginOf(server);
   await server.change(
     `CHANGE MASTER TO MASTER_HOST = ?, MASTER_PORT = ?, MASTER_USER = ?, MASTER_PASSWORD = ?, MASTER_SSL = 1, MASTER_SSL_CA = ?,
     MASTER_SSL_VERIFY_SERVER_CERT = 0, MASTER_USE_GTID = slave_pos, MASTER_CONNECT_RETRY = 1, MASTER_HEARTBEAT_PERIOD = 1`,
     host,
     layout.port,
     accounts.replica + instance.self,
-    passwordFor('replica', server.secret),
+    passwordFor('replica', server.sharedSecrets[0] ?? ''),
     // The agent has just checked the primary's certificate, but the server would refuse one that has expired.
     instance.marks.get('verified') === 'false' ? '' : `${layout.work}/trusted.pem`,
   );
+  instance.marks.set('login', login);
   await startApplying(server, 'START SLAVE');
   instance.marks.set('threads', (await threadsOf(server)).join(' '));
 }

@@ -20,6 +20,7 @@ import { inspect } from './inspection.ts';
 import { retryLink, slaveStatus } from './link.ts';
 import { lostFilesHeldBy } from './lost-files.ts';
 import { comparePrepared } from './prepared-xa.ts';
+import { updatePasswords } from './remote-accounts.ts';
 import { acceptWrites, holdWrites, releaseWrites } from './roles.ts';
 import { isClient, type MariadbServer, nodeOf } from './server.ts';
 import { NoResponse } from './session.ts';
@@ -201,6 +202,7 @@ export async function monitor(server: MariadbServer): Promise<AgentAnswer> {
     const observed = await observe(server);
     marks.delete('hung');
     if (cluster.isAvailable) await instance.attempt('report the kept data', reportKept(server));
+    if (!marks.has('starting')) await instance.attempt('change the replication password', updatePasswords(server));
     if (!marks.has('starting')) await inspect(server, observed.isPrimary);
     const answer = await (observed.isPrimary ? monitorPrimary : monitorStandby)(server, observed);
     return verdict ?? answer;

@@ -2,9 +2,10 @@
  * The accounts with which other nodes log in. MariaDB prefers an anonymous account for a specific host to a named one for any host, so each
  * of these exists for the hosts of the anonymous accounts too.
  */
+import { passwordsDigest, passwordsMark } from '../../drivers/replication/credentials.ts';
 import { wordsOf } from '../../src/replication/member.ts';
-import { accounts, remoteAccountStatements, toolAccountStatements } from './accounts.ts';
-import type { MariadbServer } from './server.ts';
+import { accounts, identification, remoteAccountStatements, toolAccountStatements } from './accounts.ts';
+import { type MariadbServer, nodeOf } from './server.ts';
 import type { Row } from './session.ts';
 
 /** Each has a `user` and a `host`. They differ from when a dump of `mysql` is restored until the privileges are flushed. */
@@ -32,8 +33,21 @@ export async function allowRemoteLogin(
   const hostsOf = (user: string): ReadonlySet<string> =>
     new Set(active.flatMap((row) => (row['user'] === user ? (row['host'] ?? []) : [])));
   for (const host of new Set(['%']).union(hostsOf('')).difference(hostsOf(name)))
-    for (const statement of ['DROP USER IF EXISTS ?@?', ...remoteAccountStatements(account, server.secret)])
+    for (const statement of ['DROP USER IF EXISTS ?@?', ...remoteAccountStatements(account, server.sharedSecrets)])
       await server.change(statement, name, host);
+}
+
+/** Gives the accounts the passwords of a rotation. Established sessions stay open. */
+export async function updatePasswords(server: MariadbServer): Promise<void> {
+  const { sharedSecrets: secrets, instance } = server;
+  const digest = passwordsDigest(secrets);
+  if (secrets.length === 0 || instance.marks.get(passwordsMark) === digest) return;
+  for (const row of (await readAccounts(server)).active) {
+    const account = row['user'] === accounts.monitor ? 'monitor' : nodeOf(row) && 'replica';
+    if (account)
+      await server.change(`ALTER USER ?@? ${identification(account, secrets)}`, row['user'] ?? '', row['host'] ?? '');
+  }
+  instance.marks.set(passwordsMark, digest);
 }
 
 /** Another server's dump brings its anonymous accounts, and lacks the agent's. The table is empty while a dump is being restored. */

@@ -68,6 +68,11 @@ export class MariadbServer implements Disposable {
     return readCredentials(this.instance.call.parameters)?.password ?? '';
   }
 
+  /** Those of the accounts between the nodes. This node logs in with the first. */
+  get sharedSecrets(): readonly string[] {
+    return readCredentials(this.instance.call.parameters)?.passwords ?? [];
+  }
+
   /** The option with which MariaDB's tools log in. */
   get toolLogin(): string {
     return `--defaults-${this.settings.config === undefined ? 'extra-' : ''}file=${this.layout.work}/client.cnf`;
@@ -97,7 +102,7 @@ export class MariadbServer implements Disposable {
     const { work, port } = this.layout;
     const target = {
       address: { host: await this.instance.cluster.addressOf(node), port },
-      login: { user: accounts.monitor, password: passwordFor('monitor', this.secret) },
+      login: { user: accounts.monitor, password: passwordFor('monitor', this.sharedSecrets[0] ?? '') },
       trusted: (await readOwnedFile(`${work}/trusted.pem`)) ?? '',
       prelude: [variables],
       timeoutMs: peerResponseMs,

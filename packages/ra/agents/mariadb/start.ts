@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { exitCode } from '@systole/kernel';
+import { missingCredentials } from '../../drivers/replication/credentials.ts';
 import { fullDisk, now, readOwnedFile } from '../../drivers/replication/instance.ts';
 import { launchServer } from '../../drivers/replication/launcher.ts';
 import { isTrue } from '../../src/ocf-values.ts';
@@ -57,7 +58,7 @@ export async function validate(server: MariadbServer): Promise<AgentAnswer> {
   if (server.secret === '' || !existsSync(certificate) || !existsSync(key))
     return {
       code: exitCode.installed,
-      reason: `the credentials in ${credentials} are missing; run: systole mariadb setup`,
+      reason: missingCredentials({ directory: credentials }),
     };
   const [unsafe] = unsafeOptions(await optionsOf(server));
   return unsafe === undefined ? { code: exitCode.ok } : { code: exitCode.arguments, reason: unsafe };
@@ -71,7 +72,7 @@ export async function writeFiles(server: MariadbServer, options: MariadbOptions)
   const issuers = await Promise.all([settings.certificate, options.get('ssl-ca'), options.get('ssl-cert')].map(read));
   const gtids = formatGtids(parseGtids(await read(`${layout.work}/gtids`))) || undefined;
   const files = {
-    'init.sql': initStatements(secret, gtids) + (await read(options.get('init-file'))),
+    'init.sql': initStatements(secret, gtids, server.sharedSecrets) + (await read(options.get('init-file'))),
     'client.cnf': clientOptions(secret, layout, settings.config),
     'trusted.pem': trustFileOf(issuers),
     [identity]: `${await read(settings.certificate)}\n${await read(settings.key)}`,

@@ -53,17 +53,8 @@ $identity
 END
 }
 
-# An interrupted "systole postgresql rotate-password" leaves this file, whose first line may be what the primary now expects.
-adopt_next_password() {
-	next=$owner_home/.pgpass-next-$port
-	[ -e "$next" ] && [ "$peer_status" = LATEST ] && run_sql 10 "$primary replication=true passfile=$(quoted "$next")" IDENTIFY_SYSTEM >/dev/null 2>&1 || return
-	# shellcheck disable=SC2016 # the inner shell expands these
-	as_owner sh -ec 'cd; umask 077; entry=$(head -n 1 "$1"); { printf "%s\n" "$entry"; grep -vF "${entry%:*}:" .pgpass || :; } >.pgpass.new
-		sync -d .pgpass.new; mv .pgpass.new .pgpass; sync -d .; rm "$1"' sh "$next" && note "completed an interrupted change of the replication password"
-}
-
 has_found_primary() {
-	identify_primary || { adopt_next_password && identify_primary; } || { sleep 0.3 && return 1; }
+	identify_primary || { sleep 0.3 && return 1; }
 }
 
 report_no_primary() {

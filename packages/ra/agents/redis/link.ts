@@ -3,7 +3,7 @@
  * line, clients keep their own port, and an existing database gets them without a restart.
  */
 import { hash } from 'node:crypto';
-import { missingCredentials } from '../../drivers/replication/credentials.ts';
+import { missingCredentials, passwordsDigest, passwordsMark } from '../../drivers/replication/credentials.ts';
 import { messageOf, now } from '../../drivers/replication/instance.ts';
 import { upstreamAddress } from '../../drivers/replication/upstream.ts';
 import type { Info } from './info.ts';
@@ -17,9 +17,8 @@ const permissions = ['+psync', '+sync', '+replconf', '+ping', '+info'];
 const agentPermissions = ['resetkeys', `~${checkKey}`, '+@all'];
 
 function passwordOf({ settings: { credentials } }: RedisServer): string | undefined {
-  if (credentials !== undefined && credentials.password === undefined)
-    throw new Error(missingCredentials(credentials, 'redis'));
-  return credentials?.password;
+  if (credentials !== undefined && credentials.password === undefined) throw new Error(missingCredentials(credentials));
+  return credentials?.passwords[0];
 }
 
 /** Redis 6 takes only one setting in each command. */
@@ -40,14 +39,29 @@ export async function linkProblem(server: RedisServer, info: Info): Promise<stri
 
 /** Lets the other servers, and the agent itself, connect. The accounts are created again each time, because `ACL LOAD` deletes them. */
 async function acceptReplicas(server: RedisServer, { isLoading }: Info): Promise<void> {
-  const { tls, ownLogin } = server.settings;
+  const { tls, ownLogin, credentials, keepsReplicationLogin } = server.settings;
   const { marks } = server.instance;
   const password = passwordOf(server);
   if (password === undefined || isLoading) return;
-  const setUser = (name: string, secret: string, rules: readonly string[]): Promise<void> =>
-    server.order('ACL', 'SETUSER', name, 'on', 'resetpass', `#${hash('sha256', secret)}`, ...rules);
-  await setUser(account, password, permissions);
-  if (ownLogin !== undefined) await setUser(ownLogin.username, ownLogin.password, agentPermissions);
+  const setUser = (name: string, secrets: readonly string[], rules: readonly string[]): Promise<void> =>
+    server.order(
+      'ACL',
+      'SETUSER',
+      name,
+      'on',
+      'resetpass',
+      ...secrets.map((one) => `#${hash('sha256', one)}`),
+      ...rules,
+    );
+  const passwords = credentials?.passwords ?? [];
+  await setUser(account, passwords, permissions);
+  if (ownLogin !== undefined) await setUser(ownLogin.username, [ownLogin.password], agentPermissions);
+  if (marks.get(passwordsMark) !== passwordsDigest(passwords)) {
+    // The link stays up, and uses the password when it connects again.
+    if (!keepsReplicationLogin && server.info?.upstream)
+      await configure(server, { masteruser: account, masterauth: password });
+    marks.set(passwordsMark, passwordsDigest(passwords));
+  }
   if (tls === undefined || tls.isConfigured || marks.get('tls-port') === String(tls.port)) return;
   await configure(server, {
     'tls-cert-file': tls.certificate,

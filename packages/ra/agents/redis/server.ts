@@ -110,7 +110,7 @@ export class RedisServer implements Disposable {
   async #peer(node: string): Promise<Endpoint> {
     const host = await this.instance.cluster.addressOf(node);
     const { credentials, tls } = this.settings;
-    const password = credentials?.password;
+    const password = credentials?.passwords[0];
     const plain = {
       ...this.settings,
       host,
@@ -175,7 +175,8 @@ export class RedisServer implements Disposable {
   async linkFailure(primary: string): Promise<string> {
     const { directory, config, credentials } = this.settings;
     const logged = (await this.#logged(/./u)) ?? `no response; see ${this.#logFile}`;
-    const remedy = credentials === undefined ? `check masterauth in ${config}` : 'run: systole redis setup';
+    const remedy =
+      credentials === undefined ? `check masterauth in ${config}` : `compare ${credentials.directory} on both nodes`;
     const cause = /AUTH|WRONGPASS/u.test(logged) ? `authentication failed; ${remedy}` : logged;
     return (await fullDisk(directory)) ?? `cannot replicate from ${primary}: ${cause}`;
   }

@@ -39,7 +39,7 @@ export async function validate({ instance: { call }, settings }: RedisServer): P
   if (!settings.isReadable) return { code: exitCode.installed, reason: `cannot read ${config}` };
   if (await fails('id', user)) return { code: exitCode.installed, reason: `the user ${user} does not exist` };
   if (credentials !== undefined && credentials.password === undefined)
-    return { code: exitCode.installed, reason: missingCredentials(credentials, 'redis') };
+    return { code: exitCode.installed, reason: missingCredentials(credentials) };
   if (settings.port === 0)
     return { code: exitCode.arguments, reason: `${config} disables the TCP port, which replication needs` };
   return { code: exitCode.ok };
@@ -115,7 +115,7 @@ export async function start(server: RedisServer): Promise<AgentAnswer> {
   if ((await server.send(['PING'])).type !== 'silent')
     return {
       code: exitCode.generic,
-      reason: `another Redis server is using port ${settings.port}; run: systole redis setup`,
+      reason: `another Redis server is using port ${settings.port}; stop it`,
     };
   await launch(server);
   return await finish(server);

@@ -69,7 +69,7 @@ const postgresql: KindDescription = {
   title: 'PostgreSQL',
   agent: 'pgsql',
   packages: 'postgresql',
-  options: { tls: 'require_tls', strict: 'strict_sync', allow: true, cluster: true },
+  options: { tls: 'require_tls', strict: 'strict_sync', allow: true, cluster: true, databases: true },
   parameters: { socketdir: '/run/postgresql', repuser: 'replicator' },
   installed: (parameters) => {
     const cluster = postgresqlClusterOf(parameters);
@@ -94,7 +94,7 @@ const mariadb: KindDescription = {
   title: 'MariaDB',
   agent: 'mariadb',
   packages: 'mariadb-server and mariadb-backup',
-  options: { strict: 'strict' },
+  options: { strict: 'strict', databases: true },
   parameters: {},
   installed: only('port', 'credentials'),
   selects: (_, { config }) => config === undefined,

@@ -284,6 +284,10 @@ const effects: { readonly [Key in Exclude<OptionKey, Structural | OfVolume>]: Ef
     write: (networks, { kind }) => kind === 'server' && { meta: { allow: networks?.join(' ') } },
     read: ({ main }) => metaOf(main, 'allow')?.match(/\S+/g) ?? undefined,
   },
+  databases: {
+    write: (names, { kind }) => kind === 'server' && { meta: { databases: names?.join(' ') } },
+    read: ({ main }) => metaOf(main, 'databases')?.match(/\S+/g) ?? undefined,
+  },
   // These select the installation that is inspected, which then supplies the parameters.
   cluster: { write: () => false },
   'server-config': { write: () => false },

@@ -213,6 +213,17 @@ const table = {
       "accept password logins, except the superuser's, from this network, from directly connected ones (samenet), or add no rule for clients (none); " +
       'the default is samenet if pg_hba.conf has no rule for other machines or for TLS, and otherwise none',
   },
+  databases: {
+    kind: 'text',
+    flag: 'create-database',
+    value: 'NAME',
+    ...ofDatabase,
+    isList: true,
+    isUnordered: true,
+    help:
+      'create this database, with an owner of the same name and a generated password, which every node has in ' +
+      '/etc/systole/databases/SERVICE/NAME.env; removing the option drops nothing',
+  },
   cluster: {
     kind: 'text',
     value: 'VERSION/NAME',

@@ -4,6 +4,7 @@ import { fail, formatDuration, nearest, ok, parseDuration, type Result } from '@
 import { unitName } from '@systole/ra';
 import { parseHealthCheck } from '@systole/ra/health-check-attribute';
 import { databaseKinds, hasOption } from '../databases/kinds.ts';
+import { isApplicationName } from '../preparation.ts';
 import { cronProblem } from './cron.ts';
 import {
   type Definition,
@@ -204,6 +205,9 @@ function databaseProblem(definition: Definition, key: OptionKey): string | undef
   if (key === 'standby' && standby.includes(definition['data-from'] ?? ''))
     return 'must not list the node of data-from';
   if (key === 'cluster' && !/^\d+\/[^/]+$/.test(cluster)) return 'must have the form VERSION/NAME, such as 15/main';
+  const unusable = key === 'databases' ? definition.databases?.find((one) => !isApplicationName(one)) : undefined;
+  if (unusable !== undefined)
+    return `takes names of up to 32 lowercase letters, digits and underscores that the server does not reserve; found "${unusable}"`;
   const wrong = allow.find((one) => !isNetwork(one) && one !== 'samenet' && (one !== 'none' || allow.length > 1));
   if (key !== 'allow' || wrong === undefined) return undefined;
   return `takes networks such as 10.0.0.0/24, samenet, or only none; found "${wrong}"`;

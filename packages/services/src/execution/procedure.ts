@@ -14,6 +14,7 @@ import { type Progress, progressOf } from '@systole/procedures/driven-record';
 import { call } from '@systole/procedures/host';
 import { databaseNamed } from '../definition/database.ts';
 import { describeServers } from '../definition/database-servers.ts';
+import { flagOf } from '../definition/options.ts';
 import { describeNewJob } from '../jobs/describe.ts';
 import { serviceNamed } from '../parts.ts';
 import type { Answer, ProcedureWork, Report } from '../planning/plan.ts';
@@ -22,6 +23,7 @@ import { survey } from '../planning/survey.ts';
 import { describeService, summaryOf } from '../state/summary.ts';
 import type { ServiceMemory } from '../steps/memory.ts';
 import { plansOf, type RolloutPlan } from '../steps/rollout-plan.ts';
+import { awaitApplications } from './applications.ts';
 import { type Execution, host } from './host.ts';
 import { logOf } from './logs.ts';
 import { observe } from './observe.ts';
@@ -47,6 +49,7 @@ export function* runProcedure({ claim, report }: ProcedureWork, session: Session
   const copies = rollout === undefined ? [] : savedCopies((yield* observe()).cib, rollout);
   for (const text of [...copies, ...remarks]) yield* call('remark', text);
   if (report.standbys !== undefined) yield* awaitStandbys(name, report.standbys);
+  if (session.plan.differences.some(({ option }) => option === flagOf('databases'))) yield* awaitApplications(name);
   const data = release && (yield* describeRelease(release, run.options.runId));
   try {
     if (touched !== undefined) yield* host('needFulfilled', touched, before);

@@ -81,7 +81,7 @@ export type ServiceCommand =
   | ReplaceCommand
   | DeployCommand
   | PublishCommand
-  | (Common & { readonly verb: 'remove' | 'run' });
+  | (Common & { readonly verb: 'remove' | 'run' | 'rotate-password' });
 
 /** The next definition of the service. @throws SystoleError if the command cannot apply to the current one. */
 export function requestOf(command: DefineCommand | SetCommand, loaded: LoadedService | undefined): ServiceRequest {
@@ -112,6 +112,7 @@ export function turnKindOf(command: ServiceCommand, configuration: Configuration
       return command.release === undefined ? 'deploy' : 'service-release';
     case 'publish':
     case 'replace-copy':
+    case 'rotate-password':
       return `service-${command.verb}`;
     case 'remove':
       return service && (service.volume === undefined ? 'service-remove' : 'service-remove-volume');

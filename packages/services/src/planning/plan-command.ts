@@ -7,6 +7,7 @@ import { loadService } from '../definition/stored.ts';
 import { requestRun } from '../jobs/request-run.ts';
 import { serviceNamed } from '../parts.ts';
 import { requestOf, type ServiceCommand } from './command.ts';
+import { planRotation } from './database-rotation.ts';
 import { planDeploy } from './deploy.ts';
 import { kindOf } from './kinds.ts';
 import { ChoiceNeeded } from './local-data.ts';
@@ -49,6 +50,8 @@ function* planOf(planner: Planner, command: ServiceCommand): Planning<ServicePla
       return yield* planDeploy(planner, command);
     case 'publish':
       return yield* planPublish(planner, command);
+    case 'rotate-password':
+      return planRotation(planner, command.name);
     case 'run':
       return planRun(planner, command.name);
     case 'add':

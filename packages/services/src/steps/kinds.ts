@@ -3,16 +3,10 @@ import type { Step } from '@systole/procedures/driven-steps';
 import type { Kinds } from '@systole/procedures/driven/advance';
 import { type DatabaseChange, databaseSteps } from './databases.ts';
 import { formerSetupSteps } from './former-setups.ts';
-import {
-  conversionSteps,
-  encryptionSteps,
-  type PairConversion,
-  type PairEncryption,
-  type PasswordRotation,
-  rotationSteps,
-} from './postgresql.ts';
+import { conversionSteps, encryptionSteps, type PairConversion, type PairEncryption } from './postgresql.ts';
 import type { RolloutPlan } from './rollout-plan.ts';
 import { withRollout } from './rollout.ts';
+import { type PasswordRotation, rotationSteps } from './rotation.ts';
 import {
   additionSteps,
   changeSteps,
@@ -44,7 +38,7 @@ function ownStepsOf(kind: string, input: unknown, holder: string): readonly Step
       return conversionSteps(input as PairConversion);
     case 'postgresql-encrypt':
       return encryptionSteps(input as PairEncryption);
-    case 'postgresql-password':
+    case 'service-rotate-password':
       return rotationSteps(input as PasswordRotation);
     case 'service-database':
       return databaseSteps(input as DatabaseChange);

@@ -11,13 +11,6 @@ export interface PairConversion extends PairMember {
   readonly change: Change;
 }
 
-export interface PasswordRotation extends PairMember {
-  readonly primary: string;
-  readonly hasStandby: boolean;
-  /** By default, `peer`. */
-  readonly standbys?: readonly string[];
-}
-
 export interface PairEncryption extends PairMember {
   readonly primary: string;
   /** By default, `peer`. */
@@ -48,23 +41,6 @@ export const conversionSteps = ({ primary, change, ...input }: PairConversion): 
   { text: 'allowing pg_rewind', node: primary, task: { name: 'postgresql-allow-rewind', input } },
   { text: 'enabling automatic rejoin', edit: applying(change) },
 ];
-
-/** Established connections stay open, so replication continues while the nodes have different passwords. */
-export function rotationSteps({ primary, hasStandby, standbys, ...member }: PasswordRotation): readonly Step[] {
-  const change: Step = {
-    text: `changing the password on ${primary}`,
-    node: primary,
-    task: { name: 'postgresql-new-password', input: member },
-    remains:
-      'The standby may be unable to reconnect until you run "systole postgresql rotate-password" on the primary.',
-  };
-  const fetch = (node: string): Step => ({
-    text: `copying the password to ${node}`,
-    node,
-    task: { name: 'postgresql-fetch-password', input: { ...member, peer: primary } },
-  });
-  return hasStandby ? [change, ...(standbys ?? [member.peer]).map(fetch)] : [change];
-}
 
 /** The agents reload their servers. `pg_hba.conf` is changed last, when all are known to accept TLS. */
 export function encryptionSteps({ primary, before, standbys, ...member }: PairEncryption): readonly Step[] {

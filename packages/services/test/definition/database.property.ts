@@ -42,6 +42,7 @@ const definitionsOf = (database: DatabaseName): fc.Arbitrary<Definition> =>
       tls: maybe(true, false),
       strict: maybe(true, false),
       allow: fc.constantFrom(['samenet'], ['10.1.0.0/24', '10.2.0.0/24']),
+      databases: maybe(['shop'], ['shop', 'wiki']),
       check: maybe('tcp://localhost:5432'),
       'start-timeout': maybe('3min'),
       'stop-timeout': maybe('10min'),

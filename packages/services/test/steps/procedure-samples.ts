@@ -5,7 +5,7 @@ import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { cluster, edited, fence, present, volume as statements } from '../../../status/test/resilience-support.ts';
 import { planRoll } from '../../src/steps/begin-deploy.ts';
 import type { DatabaseChange } from '../../src/steps/databases.ts';
-import { type PasswordRotation, primaryHandover, standbyHandover } from '../../src/steps/postgresql.ts';
+import { primaryHandover, standbyHandover } from '../../src/steps/postgresql.ts';
 import type { ServiceAddition, ServiceChange, ServiceRemoval } from '../../src/steps/steps.ts';
 import type { CopyReplacement } from '../../src/steps/volume-replacement.ts';
 import type { VolumeSetup } from '../../src/steps/volume-setup.ts';
@@ -139,7 +139,7 @@ const database: DatabaseChange = {
   ],
   change: { ...changeOf(empty), edits: [] },
 };
-const rotation: PasswordRotation = { ...member, primary: 'n1', hasStandby: true };
+const onPrimary = { ...member, primary: 'n1' };
 
 export const samples: readonly Sample[] = [
   { kind: 'service-add', cib: empty, input: addition },
@@ -154,7 +154,11 @@ export const samples: readonly Sample[] = [
   { kind: 'service-replicate', cib: plain, input: setup },
   { kind: 'service-replace-copy', cib: replicated, input: replacement },
   { kind: 'service-database', cib: empty, input: database },
-  { kind: 'postgresql-convert', cib: empty, input: { ...rotation, change: changeOf(empty, ...pair) } },
-  { kind: 'postgresql-password', cib: empty, input: rotation },
-  { kind: 'postgresql-encrypt', cib: withAgents(pair), input: { ...rotation, before: null } },
+  { kind: 'postgresql-convert', cib: empty, input: { ...onPrimary, change: changeOf(empty, ...pair) } },
+  {
+    kind: 'service-rotate-password',
+    cib: withAgents(pair),
+    input: { service: 'store', resource: 'db', from: { used: 'a', accepted: 'initial' }, to: 'b' },
+  },
+  { kind: 'postgresql-encrypt', cib: withAgents(pair), input: { ...onPrimary, before: null } },
 ];

@@ -4,12 +4,14 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { emptyCib, exportCib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { replaceFile } from '@systole/linux/system/replace-file';
+import { isSharedStatePath } from '@systole/machine/databases/shared-state';
 import { parentsOf } from '@systole/machine/system/parents';
 import { parse } from 'yaml';
 import type { Context } from '../../shell/context.ts';
 import { nodeFilePath } from '../../shell/node-file.ts';
 import { secretsDirectory } from '../../host/secret-files.ts';
 import { type ArchivedEntry, type ArchivedFile, packBackup } from './archive.ts';
+import { collectDatabases } from './databases.ts';
 import { ownershipOf } from './ownership.ts';
 import { collectVersions } from './versions.ts';
 
@@ -44,7 +46,10 @@ function collectFiles(context: Context, path: string, settings: string, output: 
   // The state and the membership note describe this machine's past. A restored node must start without them.
   const state = [written.state, written.run].flatMap((one) => (one === undefined ? [] : `${resolve(directory, one)}/`));
   const isWanted = (file: string): boolean =>
-    file !== output && !basename(file).startsWith(basename(path)) && !state.some((one) => file.startsWith(one));
+    file !== output &&
+    !isSharedStatePath(file) &&
+    !basename(file).startsWith(basename(path)) &&
+    !state.some((one) => file.startsWith(one));
   const archived = (place: ArchivedFile['place'], base: string, file: string): readonly ArchivedFile[] => {
     const stats = statSync(file, { throwIfNoEntry: false });
     if (stats?.isFile() !== true) return [];
@@ -103,6 +108,7 @@ export async function backup(context: Context, [file = '']: readonly string[]): 
     const message = `cannot read this node's files: ${(error as Error).message}${isDenied ? '; run the backup as root' : ''}`;
     throw new SystoleError(isDenied ? 'permission' : 'failed', message);
   }
+  const databases = await collectDatabases(context, cib);
   const nodes = cib.configuration.nodes.filter(({ type }) => type !== 'remote').map(({ name }) => name);
   const configuration = exportCib({ ...emptyCib, configuration: cib.configuration });
   const createdAt = new Date().toISOString();
@@ -112,7 +118,7 @@ export async function backup(context: Context, [file = '']: readonly string[]): 
     cluster,
     node,
     cibVersion,
-    files: files.map(({ place, path: name }) => ({ place, path: name })),
+    files: [...files, ...databases].map(({ place, path: name }) => ({ place, path: name })),
   };
   const what = `configuration ${cibVersion} of cluster ${cluster}, ${versions.length === 0 ? '' : 'the files and releases of its services, '}and the settings, keys and secrets of ${node}, to ${file}`;
   if (context.options.isDryRun) return context.answer({ ...facts, isDryRun: true }, `would save ${what}`);
@@ -128,7 +134,7 @@ export async function backup(context: Context, [file = '']: readonly string[]): 
       configuration,
       settings,
       directory,
-      files,
+      files: [...files, ...databases],
       versions,
       ...ownerships,
     }),

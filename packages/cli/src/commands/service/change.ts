@@ -26,6 +26,9 @@ export const remove: Command = (context, args) => runService(context, { verb: 'r
 
 export const run: Command = (context, args) => runService(context, { verb: 'run', ...named('run', args) });
 
+export const rotatePassword: Command = (context, args) =>
+  runService(context, { verb: 'rotate-password', ...named('rotate-password', args) });
+
 export const publish: Command = (context, args) =>
   runService(context, {
     verb: 'publish',

@@ -141,7 +141,7 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
     case 'replicationLogin': {
       const { resource, node } = question.request;
       if (node !== parts.node.self) return await pack({});
-      return await readReplicationLogin(parts.tasks, parts.node.cib.configuration, resource, node).then(
+      return await readReplicationLogin(parts.tasks, parts.node.cib.configuration, resource).then(
         (replicationLogin) => pack({ replicationLogin }),
         (error: unknown) => pack({ problem: (error as Error).message }),
       );

@@ -35,6 +35,7 @@ import { ResidentProcess } from './resident-process.ts';
 import { ResidentRunner } from './resident-runner.ts';
 import { ResourceWatch } from './resource-watch.ts';
 import { ServiceManager } from './service-manager.ts';
+import { type BeforeAction, StartGate } from './start-gate.ts';
 
 export interface AgentHostParts {
   readonly log: Logger;
@@ -46,6 +47,8 @@ export interface AgentHostParts {
   readonly launch: Launch;
   /** Undefined if kernel events are unavailable, in which case resources are polled. */
   readonly kernelEvents: KernelEvents | undefined;
+  /** Absent on a remote node, which has no CIB. */
+  readonly beforeAction?: BeforeAction;
 }
 
 /** The agent-related effects other than starting a process. */
@@ -75,6 +78,7 @@ export class AgentHost {
   readonly #runner: ProcessRunner;
   readonly #resident: ResidentRunner;
   readonly #watch: ResourceWatch;
+  readonly #gate: StartGate;
   /** The callers of `run`, by process id. */
   readonly #waiting = new Map<string, (result: ProcessEnded) => void>();
   #runs = 0;
@@ -93,6 +97,7 @@ export class AgentHost {
     this.#parts = parts;
     this.#give = give;
     this.#counters = counters;
+    this.#gate = new StartGate((effect) => parts.beforeAction?.(effect), give);
     const { log, launch, helpers, previousRun, kernelEvents: events } = parts;
     const cgroup = new ResourceCgroup((text) => log.warn({ event: 'cgroup.failed' }, text));
     this.cgroup = cgroup;
@@ -164,6 +169,10 @@ export class AgentHost {
 
   /** If `mayOutliveUs` is set, the process is recorded so that the next run finds it after a crash. */
   start(effect: StartProcess, mayOutliveUs: boolean): void {
+    this.#gate.pass(effect, (passed) => this.#start(passed, mayOutliveUs));
+  }
+
+  #start(effect: StartProcess, mayOutliveUs: boolean): void {
     const program = withSecrets(effect, this.#parts.readSecrets);
     if (program.type === 'processEnded') {
       this.#give(program);
@@ -217,7 +226,7 @@ export class AgentHost {
       case 'killProcess':
         if (previousRun.isSurvivor(effect.id))
           previousRun.killSurvivor(effect.id, effect.signal, this.#give, (left) => this.#noteStuck(effect.id, left));
-        else if (!this.#resident.kill(effect)) this.#runner.kill(effect);
+        else if (!this.#gate.kill(effect) && !this.#resident.kill(effect)) this.#runner.kill(effect);
         break;
       case 'watchResource':
         this.#watch.watch(effect);

@@ -236,7 +236,9 @@ describe('ACLs', () => {
     await root.replace({ ...configuration, resources: [server] }, { override: 'force' });
     const wanted = { resource: 'pgsql', node: 'n1' };
     expect(await root.fetchReplicationLogin(wanted)).toMatchObject({ password: 'from-pgpass' });
-    await expect(root.fetchReplicationLogin({ ...wanted, resource: 'web' })).rejects.toThrow('no PostgreSQL server');
+    await expect(root.fetchReplicationLogin({ ...wanted, resource: 'web' })).rejects.toThrow(
+      'not the server of a database',
+    );
     await expect(clientOf('bob').fetchReplicationLogin(wanted)).rejects.toMatchObject({ code: 'permission' });
     const query = new URLSearchParams({ what: 'replicationLogin', ...wanted, request: JSON.stringify(wanted) });
     const headers = { 'x-systole-user': 'bob' };

@@ -1,0 +1,36 @@
+/** The configuration files and credentials of the databases, in a backup. A restored node installs them before it starts a server. */
+import type { Cib } from '@systole/cib';
+import { SystoleError } from '@systole/kernel';
+import { sharedStatePath } from '@systole/machine/databases/shared-state';
+import { membersOf, preparedDatabases } from '@systole/services/preparation';
+import type { Context } from '../../shell/context.ts';
+import type { ArchivedFile } from './archive.ts';
+
+/** This node may have no server, so the members are asked, beginning with the primary. */
+async function sharedStateOf({ client }: Context, cib: Cib, resource: string): Promise<object | string> {
+  let problem = 'no node that is online has them';
+  for (const { node } of membersOf(cib, resource)) {
+    try {
+      const login = await client.fetchReplicationLogin({ resource, node });
+      if ((login.password ?? login.credentials) !== undefined) return { ...login, isRestored: true };
+    } catch (error) {
+      if (!(error instanceof SystoleError)) throw error;
+      problem = error.message;
+    }
+  }
+  return problem;
+}
+
+export async function collectDatabases(context: Context, cib: Cib): Promise<readonly ArchivedFile[]> {
+  const files: ArchivedFile[] = [];
+  for (const { service, resource } of preparedDatabases(cib.configuration)) {
+    const state = await sharedStateOf(context, cib, resource);
+    if (typeof state === 'string')
+      context.remark(`warning: the backup does not include the settings and credentials of ${service}: ${state}`);
+    else {
+      const content = Buffer.from(JSON.stringify(state)).toString('base64');
+      files.push({ place: 'absolute', path: sharedStatePath(resource), mode: 0o600, content });
+    }
+  }
+  return files;
+}
