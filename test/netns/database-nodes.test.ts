@@ -230,6 +230,7 @@ async function restore(site: Site): Promise<void> {
   // PostgreSQL's agent promotes no data that it has not seen before.
   await eventually(async () => expect(await site.status()).toContain('was replaced outside the cluster'));
   await cluster.sh('n1', 'systole --force postgresql promote');
+  await cluster.sh('n2', 'systole --force postgresql rejoin');
   await site.each(async (kind) => {
     const { create, write, setting } = databases[kind];
     await eventually(() => site.sh(kind, 'client', `${create}; i=1; ${write}`));
