@@ -202,6 +202,28 @@ describe('jobs', { ...skipIf(notHere, unmet), timeout: 900_000 }, () => {
     expect(await output('systole service run save')).toContain('/srv/saved is not mounted');
   });
 
+  test("a unit's run ends with all of its processes, and has failed if any had to be terminated", async () => {
+    await using cluster = await SystemdCluster.open(await buildDebianPackage(), ['n1']);
+    const output = async (script: string): Promise<string> => (await cluster.trySh('n1', script)).stdout;
+    await cluster.onAll(String.raw`cd /etc/systemd/system
+printf '%s\n' [Service] Type=oneshot KillMode=process 'ExecStart=/bin/sh -c "sleep 4321; true"' >sparing.service
+printf '%s\n' [Service] Type=oneshot 'ExecStart=/bin/sh -c "sleep 4322 &"' >leaving.service
+printf '%s\n' [Service] Type=oneshot 'ExecStart=/bin/sh -c "(sleep 1; touch /srv/late) &"' 'ExecStopPost=test -e /srv/works' >late.service
+printf '%s\n' [Timer] OnBootSec=100d >late.timer
+touch /srv/works; systemctl daemon-reload; systemctl start late.timer`);
+    await cluster.form();
+    await cluster.configure('property fencing-enabled=false');
+    for (const job of ['sparing --run-timeout 3s', 'leaving', 'late'])
+      await cluster.sh('n1', `set -- ${job}; systole --force service add "$@" --unit $1 --schedule yearly --no-data`);
+    expect(await output('systole service run sparing')).toContain('stopped after 3 s');
+    expect(await output('systole service run leaving')).toContain('leaving.service left processes running');
+    expect(await output('pgrep -fc "^sleep 432[12]"')).toBe('0\n');
+    expect(await output('systole service run late && ls /srv/late')).toMatch(/late succeeded.*\/srv\/late/s);
+    expect(await output('rm /srv/works; systole service run late')).toContain('late failed');
+    await cluster.sh('n1', 'systole --force service remove late');
+    expect(await output('systemctl show -p RemainAfterExit late')).toBe('RemainAfterExit=no\n');
+  });
+
   test('a calendar timer runs once for each due time, and an undo enables it on one node', async () => {
     await using cluster = await SystemdCluster.open(await buildDebianPackage(), ['n1', 'n2']);
     const must = (script: string): Promise<string> => cluster.sh('n1', script);

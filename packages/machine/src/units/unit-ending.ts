@@ -5,7 +5,7 @@ type Verdict = Omit<Ending, 'endedAt'>;
 
 /** The job agent asks for the same ones. */
 export const endingProperties =
-  'Result,SubState,TasksCurrent,ExecMainCode,ExecMainStatus,ConditionResult,ConditionTimestampMonotonic,AssertResult,AssertTimestampMonotonic';
+  'Result,SubState,ExecMainCode,ExecMainStatus,ConditionResult,ConditionTimestampMonotonic,AssertResult,AssertTimestampMonotonic';
 
 /** Reads the output of `systemctl show`. */
 export const valueIn = (shown: string, name: string): string =>
@@ -33,10 +33,10 @@ export function unitEnding(unit: string, shown: string, isStarted = true): Verdi
   return isStarted ? { result: 'succeeded' } : failed(`systemd could not start ${unit}, or a unit that it requires`);
 }
 
-/** The same for a service that the cluster stops after each run, with whatever is left of it. */
+/** The same for a service that the job agent runs. It is still active afterwards only if it has left processes, which the agent then stops. */
 export function stoppedUnitEnding(unit: string, shown: string, isStarted: boolean): Verdict {
   const ending = unitEnding(unit, shown, isStarted);
-  const hasProcesses = valueIn(shown, 'SubState') === 'exited' && /^[1-9]\d{0,8}$/.test(valueIn(shown, 'TasksCurrent'));
+  const hasProcesses = valueIn(shown, 'SubState') === 'exited';
   return ending.result === 'succeeded' && hasProcesses
     ? failed(`${unit} left processes running, which were terminated`)
     : ending;

@@ -4,8 +4,7 @@ import { expect, test } from 'vitest';
 import { ownPlaces } from '../../../../test/support/executor.ts';
 import { endingProperties, stoppedUnitEnding } from '../../src/units/unit-ending.ts';
 
-const clean =
-  'Result=success SubState=dead TasksCurrent=[not ExecMainCode=1 ExecMainStatus=0 ConditionResult=yes AssertResult=yes';
+const clean = 'Result=success SubState=dead ExecMainCode=1 ExecMainStatus=0 ConditionResult=yes AssertResult=yes';
 /** The first value of a property counts. */
 const ending = (changed: string, isStarted = true) =>
   stoppedUnitEnding('dump.service', `${changed} ${clean}`.replaceAll(' ', '\n'), isStarted);
@@ -17,14 +16,13 @@ test.for([
   ['Result=exit-code ExecMainStatus=3', 'failed', 'exit code 3'],
   ['Result=', 'failed', 'has not reported'],
   ['ExecMainCode=2 ExecMainStatus=15', 'interrupted', 'it was stopped'],
-  ['SubState=exited TasksCurrent=2', 'failed', 'left processes running'],
+  ['SubState=exited', 'failed', 'left processes running'],
 ])('%s is not a success', ([changed = '', result, cause = '']) => {
   expect(ending(changed)).toEqual({ result, cause: expect.stringContaining(cause) });
 });
 
 test('a clean result is a success only if the start has succeeded', () => {
-  for (const changed of ['', 'SubState=exited TasksCurrent=0', 'SubState=exited TasksCurrent=18446744073709551615'])
-    expect(ending(changed)).toEqual({ result: 'succeeded' });
+  expect(ending('')).toEqual({ result: 'succeeded' });
   expect(ending('', false).result).toBe('failed');
 });
 
