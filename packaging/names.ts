@@ -31,7 +31,7 @@ const text = [
 
 /** The public commands. Symbolic links and internal scripts are not exported. */
 const programs = readdirSync(join(root, helpers), { withFileTypes: true })
-  .filter((entry) => entry.isFile() && !/^(?:ask-daemon\.sh|socket-ask)$/.test(entry.name))
+  .filter((entry) => entry.isFile() && !/^(?:ask-daemon\.sh|socket-ask|systole-copies)$/.test(entry.name))
   .map((entry) => entry.name);
 
 const options = readOptions();

@@ -3,7 +3,8 @@
  * action runs to its end, or is interrupted at any of its changes. The state is plain data, so a search can copy and compare it.
  */
 import type { Cluster, Member, Steps } from '../../packages/ra/src/replication/member.ts';
-import { type Announcement, parseRecord } from '../../packages/ra/src/replication/record.ts';
+import type { Announcement } from '../../packages/ra/src/replication/record.ts';
+import { parseRecord, recordText, storedRecord } from '../../packages/ra/contract/record-text.ts';
 import { operate } from '../../packages/simulator/src/world/databases/database-agent.ts';
 import {
   blankServer,
@@ -275,11 +276,17 @@ export class Game {
     const cluster: Cluster = {
       read: () =>
         answer({
+          stored: storedRecord(world.record),
           record: parseRecord(world.record),
           announcements: valuesOf((one) => one.announcement),
           reports: valuesOf((one) => one.report),
         }),
-      writeRecord: (text) => write('record', () => (world.record = text.replace(/ repeated.*/u, ''))),
+      // Actions do not overlap here, so no change conflicts.
+      *copies(replace) {
+        const text = replace && recordText(replace.record).replace(/ repeated.*/u, '');
+        const isConfirmed = yield* text === undefined ? answer(true) : write('record', () => (world.record = text));
+        return isConfirmed ? { record: storedRecord(world.record), unbound: [] } : undefined;
+      },
       announce: (announcement) => write('cluster', () => (site.announcement = announcement)),
       setScore: (score) => answer(((site.score = score), true)),
       report: (state) =>
@@ -290,9 +297,6 @@ export class Game {
             true
           ),
         ),
-      isForced: () => answer(false),
-      clearForced: () => answer(true),
-      isBound: () => answer(true),
     };
     const driver = this.#model.driver(site.server, {
       ...this.#clock(world, () => now),

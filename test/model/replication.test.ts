@@ -2,7 +2,7 @@
 import process from 'node:process';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseRecord } from '../../packages/ra/src/replication/record.ts';
+import { parseRecord } from '../../packages/ra/contract/record-text.ts';
 import { redisModel } from '../../packages/simulator/src/world/databases/redis-model.ts';
 import type { ServerModel } from '../../packages/simulator/src/world/databases/server-model.ts';
 import { synchronousModel } from '../../packages/simulator/src/world/databases/synchronous-model.ts';

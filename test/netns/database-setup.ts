@@ -69,7 +69,7 @@ async function restoreRedis(cluster: SystemdCluster): Promise<void> {
     `systole --wait service stop redis
     mv /var/lib/redis/appendonlydir /var/lib/redis/appendonlydir.old
     install -o redis ${shared}/redis-*.rdb /var/lib/redis/dump.rdb
-    systole node attribute n2 set redis-server-data-status FORCED
+    systole --force service promote redis n2
     systole --wait service start redis`,
   );
   await eventually(async () =>

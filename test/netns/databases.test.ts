@@ -16,6 +16,7 @@ const cases = [
       'dead primary while DNS is silent',
       'cold start with a dead standby',
       'CONFIG REWRITE, then a switchover',
+      'rejoin of a standby',
     ],
   },
   {
@@ -24,6 +25,7 @@ const cases = [
     faults: [
       'isolated primary',
       'switchover',
+      'rejoin of a standby',
       'cold start with an emptied primary',
       'dead primary while a standby catches up',
     ],
@@ -31,7 +33,7 @@ const cases = [
   {
     name: 'postgresql',
     settings: /session limits|serializable|string/u,
-    faults: ['isolated primary', 'waiting sessions terminated, then a power cut'],
+    faults: ['isolated primary', 'rejoin of a standby', 'waiting sessions terminated, then a power cut'],
   },
 ];
 

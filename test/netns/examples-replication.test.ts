@@ -27,9 +27,7 @@ describeExamples(() => {
     await using cluster = await ExampleCluster.open('postgresql', { nodes: ['n1', 'n2'], section: 'Set up' });
     const synchronized = (standby: string): Promise<void> =>
       cluster.eventually(async () =>
-        expect(await cluster.sh(standby, `systole node attribute ${standby} show pgsql-data-status`)).toContain(
-          'STREAMING|SYNC',
-        ),
+        expect(await cluster.sh(standby, 'systole service show database')).toContain(`${standby} current`),
       );
     await cluster.follow('Set up');
     await cluster.expectNoWarnings();

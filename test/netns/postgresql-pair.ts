@@ -113,14 +113,11 @@ export class PostgresqlPair implements AsyncDisposable {
     for (const primary of expectedPrimary === undefined ? nodes : [expectedPrimary]) {
       const standby = primary === 'n1' ? 'n2' : 'n1';
       if ((await this.sql(primary, 'SELECT sync_state FROM pg_stat_replication')) !== 'sync') continue;
-      const { stdout } = await this.lab.trySystole(primary, [
-        'node',
-        'attribute',
-        standby,
-        'show',
-        'pgsql-data-status',
-      ]);
-      if (stdout.includes('STREAMING|SYNC')) return { primary, standby };
+      const { stdout } = await this.lab.trySystole(primary, ['service', 'show', 'database']);
+      // With rep_mode, the record is a node attribute.
+      const attribute = await this.lab.trySystole(primary, ['node', 'attribute', standby, 'show', 'pgsql-data-status']);
+      if (stdout.includes(`${standby} current`) || attribute.stdout.includes('STREAMING|SYNC'))
+        return { primary, standby };
     }
     return undefined;
   }
@@ -129,7 +126,7 @@ export class PostgresqlPair implements AsyncDisposable {
   async breakReplication(standby: string): Promise<void> {
     const chain = 'add table ip broken; add chain ip broken out { type filter hook output priority 0; }';
     await this.sh(standby, `nft '${chain}; add rule ip broken out oifname != lo tcp dport 5432 drop'`);
-    await this.untilPrints(standby, `node attribute ${standby} show pgsql-data-status`, /DISCONNECT/);
+    await this.untilPrints(standby, 'service show database', new RegExp(`${standby} outdated`));
   }
 
   async repairReplication(standby: string): Promise<void> {

@@ -103,7 +103,7 @@ until grep -q ^disabled ${settings}/start.conf; do kill -0 $!; sleep 0.1; done; 
     const [password] = await passwords();
     const history = `for number in $(systole history configurations | awk '/postgresql setup/ { print $1 }'); do
   systole history show $number; done`;
-    expect(await cluster.sh('n1', history)).toContain('pgsql-data-status');
+    expect(await cluster.sh('n1', history)).toContain('node_list');
     expect(await cluster.sh('n1', history)).not.toContain(password);
 
     const since = await startTime();

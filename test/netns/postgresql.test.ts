@@ -77,7 +77,7 @@ describe('the PostgreSQL pair', { ...skipIf(noPair), timeout }, () => {
       // The standby may create a file in the directory while it is being removed.
       const remove = `mv ${directory} ${data}/lost; rm -r ${data}/lost`;
       await pair.sh(standby, `until ${isTracked}; do sleep 1; done; ${remove}`);
-      await pair.untilReplication(standby, /broken.*lost the database files.*postgresql rejoin/);
+      await pair.untilReplication(standby, /broken.*lost the database files.*service rejoin/);
     };
 
     await loseDatabase();
@@ -85,7 +85,7 @@ describe('the PostgreSQL pair', { ...skipIf(noPair), timeout }, () => {
     expect(await pair.lab.systole(standby, '--force', 'postgresql', 'rejoin')).toContain('is the synchronous standby');
     await pair.expectRedundancy(primary);
     await pair.untilReplication(standby, /in-sync/);
-    expect(await pair.lab.trySystole(standby, ['--force', 'postgresql', 'rejoin'])).toMatchObject({ code: 1 });
+    expect(await pair.lab.trySystole(primary, ['--force', 'postgresql', 'rejoin'])).toMatchObject({ code: 1 });
 
     await loseDatabase();
     await pair.lab.systole(primary, 'configure', 'property', 'fencing-action=off');
@@ -198,7 +198,7 @@ describe('the PostgreSQL pair', { ...skipIf(noPair), timeout }, () => {
     const { primary, standby } = await pair.expectRedundancy();
     await pair.lab.systole(primary, 'configure', 'property', 'fencing-action=off');
     await pair.lab.powerOff(standby);
-    await pair.untilPrints(primary, `node attribute ${standby} show pgsql-data-status`, /DISCONNECT/);
+    await pair.untilPrints(primary, 'service show database', new RegExp(`${standby} outdated`));
     await pair.expectNoLoss();
     await pair.lab.powerOff(primary);
 
@@ -220,7 +220,7 @@ describe('the PostgreSQL pair', { ...skipIf(noPair), timeout }, () => {
       !/Promoted|UNCLEAN/.test(await pair.lab.systole(standby, 'resource', 'status'));
     await pair.lab.until(`${primary} is fenced`, isFenced);
     await pair.repairReplication(standby);
-    await pair.untilReplication(standby, /there is no primary.*postgresql promote/);
+    await pair.untilReplication(standby, /there is no primary.*service promote/);
     expect(await pair.sql(standby, 'SELECT pg_is_in_recovery()')).toBe('t');
 
     expect(await pair.lab.trySystole(standby, ['postgresql', 'rejoin'])).toMatchObject({ code: 1 });
@@ -230,7 +230,7 @@ describe('the PostgreSQL pair', { ...skipIf(noPair), timeout }, () => {
     expect(await pair.sql(standby, 'SELECT pg_is_in_recovery()')).toBe('f');
 
     await pair.cluster.boot(primary);
-    await pair.untilReplication(primary, /may have acknowledged transactions.*postgresql rejoin/);
+    await pair.untilReplication(primary, /may have acknowledged transactions.*service rejoin/);
     expect(await pair.sql(primary, 'SELECT pg_is_in_recovery(), * FROM only_here')).toBe('t|1');
     expect(await pair.lab.systole(primary, '--force', 'postgresql', 'rejoin')).toContain('is the synchronous standby');
   });

@@ -383,6 +383,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   fails('service replace-node worker n1 n2 /dev/none', 1, /has no replicated volume/),
   fails('service rotate-password worker', 1, /is not a PostgreSQL, MariaDB or Redis database/),
   fails('service promote worker n1', 1, /has no replicated volume/),
+  fails('service rejoin worker n1', 1, /is not a replicated PostgreSQL, MariaDB or Redis database/),
   of('service remove worker', { says: /stopped and removed/ }),
   asks('script list'),
   asks('script show vip', /ip/),

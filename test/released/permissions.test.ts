@@ -64,6 +64,7 @@ const reviewed = {
     'matchService',
     'reloadService',
     'createVersion',
+    'accessCopies',
     'runJob',
     'getResourceLogs',
   ],

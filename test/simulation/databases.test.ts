@@ -41,3 +41,18 @@ test.for(restarts)('the $guarantee database of $nodes nodes keeps writing while 
   ];
   expect(run({ seed: 1, settings, faultsMs: 60_000, entries }, shipped).violation).toBeUndefined();
 });
+
+test.for(restarts.filter(({ node }) => node === 2))(
+  'the $guarantee database of $nodes nodes keeps writing while a standby rejoins',
+  ({ guarantee, nodes, node }) => {
+    const plain = databaseSettings(guarantee, nodes);
+    const settings = { ...plain, resources: plain.resources.map((one) => ({ ...one, prefers: 1 })) };
+    const entries = [{ at: 15_000, fault: { kind: 'database', what: 'rejoined', node, forMs: 0 } as const }];
+    const { violation, transcript } = run({ seed: 1, settings, faultsMs: 40_000, entries }, shipped);
+    expect(violation).toBeUndefined();
+    expect(transcript.lines(0, 15_000).join()).toContain('move the records of current copies to the status');
+    const text = transcript.lines(15_000, 40_000).join('\n');
+    expect(text).toMatch(/n2=rejoin[^]*recorded the copies: n1=primary n2=current/u);
+    expect(text).not.toContain('has acknowledged no write');
+  },
+);

@@ -1,5 +1,16 @@
 /** Only agents, and the commands that are made for it, change the record of which copy is current. */
-import { soleCopyId, soleCopyOf } from '@systole/cib';
+import { routes } from '@systole/api';
+import {
+  type Copies,
+  type CopyRecord,
+  copyRecordOf,
+  diff,
+  emptyCopyRecord,
+  soleCopyId,
+  soleCopyOf,
+  statesOf,
+  withCopyRecord,
+} from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { OperatedCluster } from './operated-cluster.ts';
 
@@ -84,42 +95,90 @@ order wiki-after-data Mandatory: wiki-data:promote wiki:start`);
   });
 });
 
-describe.for([
-  [
-    'pgsql params node_list="n1 n2"',
-    (node: string) => [
-      `crm_attribute -N ${node === 'n1' ? 'n2' : 'n1'} -l forever -n db-data-status -v DISCONNECT`,
-      `crm_attribute -N ${node} -l forever -n db-data-status -v LATEST`,
-    ],
-  ],
-  ['redis', (node: string) => [`crm_attribute -t crm_config -n systole_db_REPL_INFO -v primary=${node}`]],
-  ['mariadb', (node: string) => [`crm_attribute -t crm_config -n systole_db_REPL_INFO -v primary=${node}`]],
-] as const)('a database of ocf:systole:%s', ([agent, recording]) => {
+describe.for(['pgsql params node_list="n1 n2"', 'redis', 'mariadb'])('a database of ocf:systole:%s', (agent) => {
+  const isElected = !agent.startsWith('pgsql');
+  const recordWith = (node: string): CopyRecord => ({
+    copies: isElected ? statesOf([node]) : { n1: 'outdated', n2: 'outdated', [node]: 'primary' },
+    requests: {},
+    details: isElected ? { term: node.slice(1) } : {},
+  });
+  const recordIn = ({ nodes }: OperatedCluster, node = 'n3'): CopyRecord => copyRecordOf(nodes.node(node).cib, 'db');
+  const replace = (cluster: OperatedCluster, expected: CopyRecord, record: CopyRecord) =>
+    cluster.post<Copies>(routes.accessCopies.path, { resource: 'db', replace: { expected, record } });
+  /** What the agents of feature set 16 write. */
+  const formerly = isElected
+    ? 'crm_attribute -t crm_config -n systole_db_REPL_INFO -v in-sync=n1'
+    : 'crm_attribute -N n1 -l forever -n db-data-status -v STREAMING|SYNC';
+
   async function afterFailover() {
     const cluster = await clusterWith(`primitive db ocf:systole:${agent}\nclone dbs db meta promotable=true`);
-    const record = async (node: string): Promise<void> => {
-      for (const line of recording(node)) expect(await cluster.tool(line, 'db:0')).toBeUndefined();
-    };
-    await record('n1');
+    await replace(cluster, emptyCopyRecord, recordWith('n1'));
     const xml = (await cluster.shell('cib export')) ?? cluster.output.out;
     const { epoch } = cluster.nodes.node('n1').cib.version;
     await cluster.shell('configure primitive extra ocf:test:any');
-    await record('n2');
+    expect(await replace(cluster, recordWith('n1'), recordWith('n2'))).toEqual({
+      record: recordWith('n2'),
+      unbound: [],
+    });
     return { cluster, xml, epoch };
   }
 
-  test('does not get an earlier record from an operator', async () => {
-    const { cluster, xml } = await afterFailover();
-    expect(await cluster.tool(replacingWith(xml))).toMatch(refused);
-    expect(await cluster.tool(recording('n1').at(-1) ?? '')).toMatch(refused);
+  test('keeps its record through every change of the configuration', async () => {
+    const { cluster, xml, epoch } = await afterFailover();
+    for (const change of [
+      () => cluster.shell('configure undo'),
+      () => cluster.tool(replacingWith(xml)),
+      () => cluster.tool(formerly),
+      () => cluster.shell(`history restore ${epoch}`),
+      () => cluster.shell('cib import -', xml),
+      () => cluster.shell('configure delete dbs db'),
+      () => cluster.shell('configure undo'),
+    ]) {
+      expect(await change()).toBeUndefined();
+      expect(recordIn(cluster)).toEqual(recordWith('n2'));
+    }
   });
 
-  test('can be forced, restored and deleted', async () => {
-    const { cluster, xml, epoch } = await afterFailover();
-    expect(await cluster.shell('node attribute n2 set db-data-status FORCED')).toBeUndefined();
-    expect(await cluster.shell('--force configure undo')).toBeUndefined();
-    expect(await cluster.shell(`--force history restore ${epoch}`)).toBeUndefined();
-    expect(await cluster.shell('--force cib import -', xml)).toBeUndefined();
-    expect(await cluster.shell('--force configure delete dbs db')).toBeUndefined();
+  test('refuses a replacement by a writer that has not seen the record, and one outside its route', async () => {
+    const { cluster } = await afterFailover();
+    expect(await replace(cluster, recordWith('n1'), emptyCopyRecord)).toMatchObject({ hasConflict: true });
+    const { cib } = cluster.nodes.node('n1');
+    const change = diff(cib, withCopyRecord(cib, 'db', recordWith('n1')));
+    expect((await cluster.post(routes.changeConfiguration.path, { change })).error?.message).toMatch(refused);
+    expect(await cluster.tool('crm_attribute -N n1 -l forever -n db-data-status -v FORCED')).toMatch(/service promote/);
+    expect(recordIn(cluster)).toEqual(recordWith('n2'));
   });
+
+  test('lets an agent of feature set 16 write its record', async () => {
+    const { cluster } = await afterFailover();
+    const { configuration } = cluster;
+    expect(await cluster.tool(formerly, 'db:0')).toBeUndefined();
+    expect(recordIn(cluster).copies).toEqual(isElected ? { n1: 'primary' } : { n1: 'current', n2: 'primary' });
+    expect(cluster.configuration).toBe(configuration);
+  });
+
+  test('can be promoted on any node while it is stopped, but not rejoined', async () => {
+    const { cluster } = await afterFailover();
+    await cluster.shell('resource stop dbs');
+    expect(await cluster.shell('service rejoin dbs n1')).toMatch(/may have the only current data/);
+    expect(await cluster.shell('service promote dbs n9')).toMatch(/no node n9/);
+    expect(await cluster.shell('service promote db n1')).toMatch(/Cannot prompt/);
+    expect(await cluster.shell('--force service promote db n1')).toBeUndefined();
+    expect(cluster.output.error).toContain('Every write that n1 lacks will be lost');
+    expect(recordIn(cluster)).toMatchObject({
+      requests: { n1: 'promote' },
+      copies: { n2: isElected ? 'primary' : 'held' },
+    });
+  });
+});
+
+test("a shell agent changes one node's status, unless that has changed since it was read", async () => {
+  const cluster = await clusterWith(
+    'primitive db ocf:systole:pgsql params node_list="n1 n2"\nclone dbs db meta promotable=true',
+  );
+  expect(await cluster.tool('systole-copies set-status db n2 none HOLD', 'db:0')).toBeUndefined();
+  expect(await cluster.tool('systole-copies set-status db n1 none LATEST', 'db:0')).toBeUndefined();
+  expect(await cluster.tool('systole-copies set-status db n2 DISCONNECT STREAMING|SYNC', 'db:0')).toMatch(/to HOLD/);
+  expect(await cluster.tool('systole-copies confirm db', 'db:0')).toBeUndefined();
+  expect(cluster.nodes.node('n2').cib.status.copies?.['db']?.copies).toEqual({ n1: 'primary', n2: 'held' });
 });

@@ -2,7 +2,7 @@
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { emptyCib, exportCib } from '@systole/cib';
+import { copyRecordOf, emptyCib, emptyCopyRecord, exportCib } from '@systole/cib';
 import { afterAll, expect, test } from 'vitest';
 import { packBackup } from '../../packages/cli/src/commands/backup/archive.ts';
 import { testConfiguration } from '../../packages/cli/src/commands/backup/test-cluster.ts';
@@ -13,7 +13,11 @@ import { OperatedCluster } from './operated-cluster.ts';
 const directory = mkdtempSync(join(tmpdir(), 'systole-restore-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-async function restore(cluster: OperatedCluster, script: string, { flags = '', origin = '', extra = '' } = {}) {
+async function restore(
+  cluster: OperatedCluster,
+  script: string,
+  { flags = '', origin = '', extra = '', more = {} } = {},
+) {
   await cluster.shell('--json status');
   const status = JSON.parse(cluster.output.out) as { readonly cluster: string };
   const [settings, file] = [join(directory, 'systole.yaml'), join(directory, 'backup')];
@@ -25,6 +29,7 @@ async function restore(cluster: OperatedCluster, script: string, { flags = '', o
     createdAt: '2026-01-01T00:00:00.000Z',
     cibVersion: '0.3.0',
     configuration: exportCib({ ...emptyCib, configuration: configured(`property fencing-enabled=false\n${script}`) }),
+    ...more,
     settings: '',
     directory,
     files: [{ place: 'absolute', path: join(directory, 'certificate'), mode: 0o600, content: '' }],
@@ -117,3 +122,25 @@ test("a rebuilt cluster does not trust the backup's record of which Redis is the
   expect(cluster.configuration).toContain('other=kept');
   expect(cluster.configuration).not.toContain('in-sync');
 });
+
+const databases = `primitive db ocf:systole:pgsql params node_list="n1 n2"
+clone dbs db meta promotable=true
+primitive cache ocf:systole:redis
+clone caches cache meta promotable=true`;
+const saved = { ...emptyCopyRecord, copies: { n1: 'primary', n2: 'outdated' } };
+
+test.for([
+  ['its own', '', { copies: { db: { ...saved, requests: { n2: 'promote' } }, cache: saved } }],
+  ['the configuration', 'node n1 attributes db-data-status=LATEST\nnode n2 attributes db-data-status=DISCONNECT', {}],
+] as const)(
+  "a rebuilt cluster takes only PostgreSQL's record from a backup that has it in %s field",
+  async ([, nodes, more]) => {
+    const cluster = new OperatedCluster();
+    const recordOf = (resource: string) => copyRecordOf(cluster.nodes.node('n2').cib, resource);
+    expect(await restore(cluster, `${nodes}\n${databases}`, { more })).toBeUndefined();
+    expect([recordOf('db'), recordOf('cache')]).toEqual([saved, emptyCopyRecord]);
+    expect(await cluster.tool('systole-copies set-status db n2 DISCONNECT HOLD', 'db')).toBeUndefined();
+    expect(await restore(cluster, `${nodes}\n${databases}`, { more })).toBeUndefined();
+    expect(recordOf('db').copies).toEqual({ n1: 'primary', n2: 'held' });
+  },
+);

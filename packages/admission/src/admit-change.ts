@@ -9,7 +9,7 @@ import { type AgentName, type Cib, clusterOption, type Configuration, diff, empt
 import { checkChangedCib, newFormProblems, type Problem } from '@systole/cib/schema';
 import { secondNames } from '@systole/language/edits/renamed-resources';
 import { abandonedNodes } from './abandoned-nodes.ts';
-import { copyRecordViolations } from './copy-records.ts';
+import { configuredRecordViolations, copyRecordViolations, statusRecordViolations } from './copy-records.ts';
 import { dataRecordViolations } from './data-records.ts';
 import { addedHarm } from './harmful-settings.ts';
 import { unsatisfiable } from './lint/constraints.ts';
@@ -71,6 +71,9 @@ export function admitChange(before: Cib, after: Cib, facts: AdmissionFacts): Adm
         isAcceptedByPacemaker && facts.isFromTool === true ? { ...violation, level: 'warning' } : violation,
       ),
       ...sizeViolations(before, after, facts),
+      ...[statusRecordViolations, configuredRecordViolations].flatMap((check) =>
+        facts.source === undefined ? [] : check(before, after, facts.source.origin),
+      ),
       ...ticketViolations(before.status.tickets, after.status.tickets),
     ],
     facts.override,

@@ -3,31 +3,28 @@
  * the agent and the commands that are made for it write them. No override applies, because restoring a backup always uses one.
  */
 import {
-  allPrimitives,
-  type AttributeSet,
+  type Cib,
+  copyKeepersOf,
+  currentCopies,
+  isEqual,
+  nodesWith,
+  recordInConfiguration,
   type Configuration,
   isSoleCopyForced,
   type Origin,
-  type Primitive,
   soleCopyId,
   soleCopyOf,
   type Volume,
   volumesOf,
 } from '@systole/cib';
 import { sh } from '@systole/kernel';
-import { recordProperty } from '@systole/ra/replication/record';
-import { error, type Violation } from './lint/violation.ts';
+import { error, suspicious, type Violation } from './lint/violation.ts';
 import { isOwnVolume, serviceCommand } from './volumes.ts';
 
 /** Pacemaker's tools give a change their own origin only if an agent has called them, or if it alters no record. */
 export function copyRecordViolations(old: Configuration, next: Configuration, origin: Origin): readonly Violation[] {
   const volumes = volumesOf(next).filter((volume) => !isOwnVolume([old, next], volume, origin));
-  // An undo keeps whatever an agent has written, so it reverts only an operator's decision.
-  const mayAlterDatabases = origin.type === 'attribute' || origin.type === 'undo';
-  return [
-    ...volumes.flatMap((volume) => volumeRecordChange(old, next, volume, origin)),
-    ...(mayAlterDatabases ? [] : databaseRecordChanges(old, next)),
-  ];
+  return volumes.flatMap((volume) => volumeRecordChange(old, next, volume, origin));
 }
 
 /** Whether only an agent may make this change with Pacemaker's tools. */
@@ -73,44 +70,36 @@ function volumeRecordChange(
   return [refusal('volume.record', id, `the constraint ${id}`, `the only current copy of ${name}`, advice)];
 }
 
-const valuesIn = (sets: readonly AttributeSet[], name: string): readonly string[] =>
-  sets.flatMap(({ pairs }) => pairs).flatMap((pair) => (pair.name === name ? (pair.value ?? '') : []));
-
-/** With `rep_mode`, `ocf:heartbeat:pgsql` keeps the record, and its manual has the operator edit it. */
-const keepsOwnRecord = ({ agent, parameters }: Primitive): boolean =>
-  agent?.provider === 'systole' && valuesIn(parameters, 'rep_mode').length === 0;
-
-/** A database that the change creates or deletes has no copies to protect. */
-function databaseRecordChanges(old: Configuration, next: Configuration): readonly Violation[] {
-  if (old.nodes === next.nodes && old.options === next.options) return [];
-  const existing = new Set(allPrimitives(old.resources).map(({ id }) => id));
-  return allPrimitives(next.resources)
-    .filter((primitive) => existing.has(primitive.id) && keepsOwnRecord(primitive))
-    .flatMap(({ id, agent }) => (agent?.type === 'pgsql' ? dataStatusChanges : propertyChange)(old, next, id));
+/** No edit of the configuration reaches the status, but the API accepts changes of both. A new database declares its first copy. */
+export function statusRecordViolations(before: Cib, after: Cib, origin: Origin): readonly Violation[] {
+  const [old, next] = [before.status.copies, after.status.copies];
+  if (old === next || origin.type === 'service') return [];
+  const isNew = (id: string): boolean =>
+    copyKeepersOf(after.configuration).has(id) && !copyKeepersOf(before.configuration).has(id);
+  const isAllowed = old && next && Object.keys({ ...old, ...next }).every((id) => old[id] === next[id] || isNew(id));
+  const advice = 'leave it out; to promote an outdated copy, run: systole service promote NAME NODE';
+  return isAllowed === true
+    ? []
+    : [refusal('database.record', 'status', 'status.copies', 'which copies are current', advice)];
 }
 
-/** The other values either forbid a promotion, or are the operator's explicit `FORCED`. */
-const currentStatuses = new Set(['LATEST', 'STREAMING|SYNC']);
-
-function dataStatusChanges(old: Configuration, next: Configuration, id: string): readonly Violation[] {
-  const attribute = `${id}-data-status`;
-  return next.nodes.flatMap(({ name, attributes }) => {
-    const before = valuesIn(old.nodes.find((one) => one.name === name)?.attributes ?? [], attribute);
-    if (!valuesIn(attributes, attribute).some((value) => currentStatuses.has(value) && !before.includes(value)))
-      return [];
-    return refusal(
-      'database.record',
-      name,
-      `the attribute ${attribute} of ${name}`,
-      'whether that node has every acknowledged transaction',
-      `keep it unchanged; to promote an outdated copy, run on its node: systole postgresql promote`,
-    );
+/** Only for feature set 16, which keeps the records of databases in the configuration. */
+export function configuredRecordViolations(before: Cib, after: Cib, origin: Origin): readonly Violation[] {
+  const [old, next] = [before.configuration, after.configuration];
+  if (origin.type === 'undo' || (old.nodes === next.nodes && old.options === next.options)) return [];
+  return [...copyKeepersOf(next).keys()].flatMap((id) => {
+    const [from, to] = [recordInConfiguration(old, id), recordInConfiguration(next, id)];
+    const advice = `leave it out; to promote an outdated copy, run: ${sh`systole service promote ${id}`} NODE`;
+    if (before.status.copies !== undefined)
+      return nodesWith(to.requests, 'promote').some((node) => from.requests[node] !== 'promote')
+        ? suspicious(['database.record', id], `the attribute ${id}-data-status no longer has any effect`, advice)
+        : [];
+    // An undo keeps whatever an agent has written, and an outdated copy is only ever forced.
+    const isAltered =
+      currentCopies(to).some((node) => from.copies[node] !== to.copies[node]) || !isEqual(from.details, to.details);
+    const mayAlter = origin.type === 'attribute' || origin.type === 'service' || !copyKeepersOf(old).has(id);
+    return isAltered && !mayAlter
+      ? refusal('database.record', id, 'the attribute or property', `the current copies of ${id}`, advice)
+      : [];
   });
-}
-
-function propertyChange(old: Configuration, next: Configuration, id: string): readonly Violation[] {
-  const property = recordProperty(id);
-  if (valuesIn(old.options, property).join('\n') === valuesIn(next.options, property).join('\n')) return [];
-  const advice = `keep it unchanged; to promote an outdated copy, run: systole node attribute NODE set ${sh`${`${id}-data-status`}`} FORCED`;
-  return [refusal('database.record', id, `the property ${property}`, `the current copies of ${id}`, advice)];
 }

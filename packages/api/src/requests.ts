@@ -5,6 +5,7 @@ import { Ajv, type ValidateFunction } from 'ajv';
 import { Type } from 'typebox';
 import { consoleSchemas } from './console-requests.ts';
 import { consoleSettingsSchemas } from './console-settings.ts';
+import { copiesSchema } from './copies.ts';
 import { procedureSchemas } from './procedures.ts';
 import { replicationLoginSchema } from './replication-login.ts';
 import { serviceMatchSchema, servicePlanSchema } from './service-definition.ts';
@@ -218,6 +219,7 @@ export const requestSchemas = {
     ifEpoch: Type.Optional(whole),
     command: Type.Optional(Type.String({ maxLength: 4096 })),
   }),
+  copies: copiesSchema,
   origin: strictObject({
     type: Type.Literal('service'),
     verb: name,

@@ -4,7 +4,7 @@
  *
  * The shell loads this file at startup, so it imports only types from the files that contain schemas.
  */
-import type { Cib, CibVersion, Configuration } from '@systole/cib';
+import type { Cib, CibVersion, Configuration, Copies, CopiesRequest } from '@systole/cib';
 import type { Finding, RequestOutcome } from './console.ts';
 import type {
   ConsoleAccess,
@@ -579,6 +579,15 @@ export const routes = {
     permission: 'write',
     parameters: parameters<{ name: string }>({ name: 'The name of the job.' }),
     response: json<JobRow>(),
+  },
+  accessCopies: {
+    method: 'POST',
+    path: '/v1/copies',
+    summary: 'Read the record of which copies of a database are current, or replace it if it is unchanged',
+    action: 'access a record of current copies',
+    permission: 'write',
+    request: body<CopiesRequest>('copies'),
+    response: json<Copies>(),
   },
   reloadService: {
     method: 'POST',

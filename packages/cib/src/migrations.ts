@@ -5,8 +5,11 @@
  * Nothing here may change the CIB itself: during a rolling upgrade, it must equal the copy of the previous release.
  */
 import { crc32 } from 'node:zlib';
+import type { CopyRecord } from '@systole/ra/copy-record';
 import type { Origin } from './changes/origin.ts';
 import type { ReplicaState } from './changes/replica.ts';
+import { recordsInConfiguration, withoutRecords } from './copies/configuration-form.ts';
+import type { Configuration } from './model/configuration.ts';
 import type { OperationRecord } from './model/status.ts';
 
 // ---- the state directory ----
@@ -116,6 +119,15 @@ export function migrateSavedResource<Saved extends StoredResource>(saved: Saved)
 
 /** Up to 0.3.0, a backup did not list its directories. */
 export const migrateBackup = (stored: object): object => ({ directories: [], ...stored });
+
+/** Up to 0.9.0, the records of current copies were in the configuration, and so in a backup's, and in those of the history. */
+export const migrateCopies = (
+  configuration: Configuration,
+  copies: Readonly<Record<string, CopyRecord>> = recordsInConfiguration(configuration),
+): { readonly configuration: Configuration; readonly copies: Readonly<Record<string, CopyRecord>> } => ({
+  configuration: withoutRecords(configuration),
+  copies,
+});
 
 // ---- the configuration file ----
 

@@ -56,9 +56,9 @@ const assignment = fc
     }),
   );
 
-test('the last record is read back, wherever the cluster has stored it in the meantime', () => {
+test('the last record is read back, wherever the cluster has stored it in the meantime', async () => {
   const move = fc.constantFrom(withCopiesInStatus, withCopiesInConfiguration, (cib: Cib) => cib);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(election, assignment, move), { minLength: 1 }), (steps) => {
       let cib = unconverted;
       for (const [cache, db, moved] of steps) {
@@ -70,8 +70,8 @@ test('the last record is read back, wherever the cluster has stored it in the me
   );
 });
 
-test('no configuration changes a record that is in the status', () => {
-  fc.assert(
+test('no configuration changes a record that is in the status', async () => {
+  await fc.assert(
     fc.property(election, election, assignment, assignment, (cache, otherCache, db, otherDb) => {
       const cib = withCopiesInStatus(withCopyRecord(withCopyRecord(unconverted, 'cache', cache), 'db', db));
       const { configuration } = withCopyRecord(withCopyRecord(unconverted, 'cache', otherCache), 'db', otherDb);

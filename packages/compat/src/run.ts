@@ -15,6 +15,8 @@ import { cibadmin } from './cib/cibadmin.ts';
 import { crmDiff } from './cib/patch.ts';
 import { crmResource } from './resource/crm-resource.ts';
 import { crmTicket } from './tickets.ts';
+import { withConfiguredCopies } from './configured-copies.ts';
+import { systoleCopies } from './copies.ts';
 import { crmError } from './crm-error.ts';
 import { crmNode } from './crm-node.ts';
 import { crmadmin } from './crmadmin.ts';
@@ -58,6 +60,7 @@ export const programs: ReadonlyMap<string, Program> = new Map([
   ['pacemaker-fenced', daemonMetadata],
   ['pacemaker-schedulerd', daemonMetadata],
   ['stonith_admin', stonithAdmin],
+  ['systole-copies', systoleCopies],
 ]);
 
 export async function runAgentCommand(call: AgentCall, context: CommandContext): Promise<CommandOutput> {
@@ -73,7 +76,7 @@ export async function runAgentCommand(call: AgentCall, context: CommandContext):
   }
   const program = programs.get(call.program);
   if (program === undefined) return failure(exitCodes.unsupported, `the command ${call.program} is not supported`);
-  return runProgram(program, call, context);
+  return runProgram(program, call, withConfiguredCopies(call, context));
 }
 
 /** Decodes a helper script's request: the program, the calling resource and the arguments, as netstrings. */

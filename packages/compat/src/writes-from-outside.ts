@@ -3,7 +3,16 @@
  * that the agents of replicated databases need to coordinate with their peers. Anything more would give root on that
  * node root on every member, because the configuration decides which programs run there.
  */
-import { applyChange, type AttributeSet, type Cib, type ConfiguredNode } from '@systole/cib';
+import {
+  applyChange,
+  type AttributeSet,
+  type Change,
+  type Cib,
+  type ConfiguredNode,
+  resourceIdOf,
+  touchesCopies,
+} from '@systole/cib';
+import { mayRun, nodeState } from '@systole/crm';
 import { type ClusterState, type Instance, topOf } from '@systole/pe';
 import type { NodeRequest } from '@systole/node';
 
@@ -26,6 +35,10 @@ export function refusalFromOutside(request: NodeRequest, writer: OutsideWriter):
   if (request.type !== 'change') return otherwise;
   const applied = applyChange(writer.cib, request.change);
   if (!applied.ok) return undefined; // the caller receives the conflict and retries
+  if (touchesCopies(request.change))
+    return request.change.edits.every(({ path }) => isOwnRecord(writer, path))
+      ? undefined
+      : 'may change only the records of the databases that it runs';
   const isInScope = request.change.edits.every(
     ({ path: [part, section] }) => part === 'configuration' && (section === 'options' || section === 'nodes'),
   );
@@ -40,6 +53,15 @@ export function refusalFromOutside(request: NodeRequest, writer: OutsideWriter):
     if (refused !== undefined) return refused;
   }
   return undefined;
+}
+
+function isOwnRecord(
+  { cib, node }: OutsideWriter,
+  [part, section, resource]: Change['edits'][number]['path'],
+): boolean {
+  const histories = nodeState(cib, node)?.history ?? [];
+  const isRunning = histories.some((history) => resourceIdOf(history.id) === resource && mayRun(history));
+  return part === 'status' && section === 'copies' && isRunning;
 }
 
 const newRemote = (name: string): ConfiguredNode => ({

@@ -1,4 +1,4 @@
-import { type Cib, diff, exportCib, importCib } from '@systole/cib';
+import { type Cib, diff, emptyCopyRecord, exportCib, importCib } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { cibForOutside } from '../src/reads-from-outside.ts';
 import { refusalFromOutside } from '../src/writes-from-outside.ts';
@@ -110,4 +110,14 @@ describe('a remote node', () => {
     expect(words.filter((word) => exportCib(cib).includes(word))).toEqual(words);
     expect(words.filter((word) => shown.includes(word))).toEqual(['DbWord', '8080', 'value="n1"']);
   });
+});
+
+test.for([
+  ['db', undefined],
+  ['web', 'may change only the records of the databases that it runs'],
+] as const)('a remote node that replaces the record of the copies of %s is refused: %s', ([resource, refusal]) => {
+  const cib = { ...cluster(), status: { ...cluster().status, copies: {} } };
+  const change = diff(cib, { ...cib, status: { ...cib.status, copies: { [resource]: emptyCopyRecord } } });
+  const writer = { node: 'r1', cib, clusterState: () => readClusterState(cib, 0) };
+  expect(refusalFromOutside({ type: 'change', change, user: 'root' }, writer)).toBe(refusal);
 });

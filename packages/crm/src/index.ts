@@ -1,5 +1,5 @@
 /** The cluster resource manager: replicates the CIB to all members, selects the DC, and runs the DC's control loop. */
-export { previousRelease, sharesRollouts, verifiesDefinitions } from './contract/feature-set.ts';
+export { previousRelease, sharesRollouts, storesCopiesInStatus, verifiesDefinitions } from './contract/feature-set.ts';
 export type { AlertEvent } from './contract/alert-event.ts';
 export type {
   Answer,

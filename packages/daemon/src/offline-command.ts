@@ -36,5 +36,10 @@ const context = offlineContext({
   aclUser: process.env['CIB_user'],
   agents: localAgents(join(import.meta.dirname, '..', '..')),
 });
-const output = call.ok ? await runAgentCommand(call.value, context) : failure(exitCodes.usage, call.error);
+// Only for feature set 16.
+const needsDaemon = call.ok && call.value.program === 'systole-copies';
+const daemon = needsDaemon ? await (await import('./previous-daemon.ts')).previousDaemon() : {};
+const output = call.ok
+  ? await runAgentCommand(call.value, { ...context, ...daemon })
+  : failure(exitCodes.usage, call.error);
 process.stdout.write(encodeOutput(output));

@@ -77,6 +77,7 @@ import { ProbeRouter, probeRouterId } from './routing/probe-router.ts';
 import { ProcedureSupervisor, supervisorId } from './routing/procedure-supervisor.ts';
 import { QuorumGracePeriod } from './routing/quorum-grace-period.ts';
 import { RequestRouter } from './routing/request-router.ts';
+import { CopiesConversion, copiesConversionId } from './routing/copies-conversion.ts';
 import { StandbyRollback, standbyRollbackId } from './routing/standby-rollback.ts';
 import { StartedConfigurations } from './routing/started-configurations.ts';
 import { restored } from './storage/durable-cib.ts';
@@ -114,6 +115,7 @@ export class ClusterNode {
   readonly #leases: LeaseRouter;
   readonly #brokenLinks: BrokenLinks;
   readonly #standbyRollback: StandbyRollback;
+  readonly #copiesConversion: CopiesConversion;
   readonly #gate: ChangeGate;
   readonly #operations: OperationFinisher;
   readonly #supervisor: ProcedureSupervisor;
@@ -330,6 +332,7 @@ export class ClusterNode {
     this.#leases = new LeaseRouter(this.#crm, () => this.#leaseFacts(), this.#context);
     this.#brokenLinks = new BrokenLinks(self, this.#crm, this.#links, this.#context);
     this.#standbyRollback = new StandbyRollback(self, this.#crm, this.#context);
+    this.#copiesConversion = new CopiesConversion(self, this.#crm, this.#context);
     const present = () => ({ now: wallClock(), timeZone });
     this.#supervisor = new ProcedureSupervisor(self, this.#crm, present, this.#context);
     this.#gate = new ChangeGate(
@@ -595,6 +598,7 @@ export class ClusterNode {
       this.#leases.check();
       this.#brokenLinks.check();
       this.#standbyRollback.check();
+      this.#copiesConversion.check();
     } while (this.#work.length > 0);
     return this.#effects;
   }
@@ -754,6 +758,7 @@ export class ClusterNode {
     if (requestId === probeRouterId) return this.#probes.answered();
     if (requestId === brokenLinksId) return this.#brokenLinks.answered();
     if (requestId === standbyRollbackId) return this.#standbyRollback.answered(answer.ok);
+    if (requestId === copiesConversionId) return this.#copiesConversion.answered();
     if (requestId === leaseRouterId) return this.#leases.answered();
     if (this.#requests.barrierEnded(requestId, answer) || this.#operations.answered(requestId, answer)) return;
     const final = this.#gate.answered(requestId, answer);

@@ -79,20 +79,6 @@ has_cluster() {
 	[ -S "${SYSTOLE_SOCKET:-/run/systole/systole.sock}" ] && command -v attrd_updater >/dev/null
 }
 
-is_two_node_mode() {
-	# If the daemon does not answer, assume the mode with fewer guarantees.
-	case $(corosync-quorumtool -s) in *2Node* | '') ;; *) return 1 ;; esac
-}
-
-# is_node_bound NODE: whether that node is bound by this partition's changes. In a split brain of two nodes, both sides have quorum
-# and accept them.
-is_node_bound() {
-	# It is a member, and so receives every change before it is acknowledged; or it has been fenced or has shut down.
-	crm_mon --output-as=xml --exclude=all --include=nodes | tr '\n' ' ' | grep -o "<node name=\"$1\"[^>]*>" |
-		grep 'pending="false"' | grep -q 'unclean="false"' && return
-	! is_two_node_mode && policy=$(crm_attribute -t crm_config -n no-quorum-policy -G -q -d stop) && [ "$policy" != ignore ]
-}
-
 need_state_dir() {
 	[ -d "$state_dir" ] || mkdir -p "$state_dir"
 }

@@ -1,13 +1,16 @@
 /**
- * Answers the tools that a replicated database's agent calls, for one of a two-node cluster's nodes. Its state is files in a directory:
- * NAME@NODE for each attribute, NODE.unclean while a node awaits fencing, NODE.address if its address differs from its name, and `cut-off`
- * while no change can be committed. The file `changes` lists the changes.
+ * Answers the requests of a replicated database's agent, for one of a two-node cluster's nodes. Its state is files in a directory: NAME@NODE
+ * for each attribute, `record`, request@NODE for an operator's request, NODE.unclean while a node awaits fencing, NODE.address if its
+ * address differs from its name, and `cut-off` while no change can be committed. The file `changes` lists the changes.
  */
 import { appendFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { isDeepStrictEqual } from 'node:util';
 import { onTestFinished } from 'vitest';
+import type { Copies, CopiesRequest, CopyRequest } from '../src/replication/copy-record.ts';
+import { recordText, storedRecord } from './record-text.ts';
 
 /** Returns the path of the socket. */
 export function fakeDaemon(work: string, self: string, nodes: readonly string[]): string {
@@ -16,18 +19,14 @@ export function fakeDaemon(work: string, self: string, nodes: readonly string[])
     has(name) ? readFileSync(join(work, name), 'utf8').trim() : undefined;
 
   function answer([program, , ...args]: readonly string[]): readonly string[] | undefined {
-    if (program === 'corosync-quorumtool') return ['Flags: 2Node Quorate'];
     if (program === 'corosync-cmapctl')
       return nodes.flatMap((node, index) => [
         `nodelist.node.${index}.name (str) = ${node}`,
         `nodelist.node.${index}.ring0_addr (str) = ${read(`${node}.address`) ?? node}`,
       ]);
-    if (program === 'crm_mon')
-      return nodes.map((node) => `<node name="${node}" pending="false" unclean="${has(`${node}.unclean`)}"/>`);
     const after = (...options: readonly string[]) => args.find((_, index) => options.includes(args[index - 1] ?? ''));
     const name = after('-n') ?? 'score';
-    const file = `${name}@${args.includes('-t') ? 'cluster' : self}`;
-    if (args.includes('-G')) return [read(file) ?? 'none'];
+    const file = `${name}@${self}`;
     if (args.includes('-A'))
       return nodes.map((node) => `name="${name}" host="${node}" value="${read(`${name}@${node}`) ?? ''}"`);
     if (has('cut-off')) return undefined;
@@ -38,9 +37,34 @@ export function fakeDaemon(work: string, self: string, nodes: readonly string[])
     return [];
   }
 
+  function readCopies(): Copies {
+    const requests = nodes.flatMap((node) =>
+      has(`request@${node}`) ? [[node, read(`request@${node}`) as CopyRequest] as const] : [],
+    );
+    const record = { ...storedRecord(read('record') ?? ''), requests: Object.fromEntries(requests) };
+    return { record, unbound: nodes.filter((node) => has(`${node}.unclean`)) };
+  }
+
+  function accessCopies({ replace }: CopiesRequest): Copies | undefined {
+    if (replace === undefined) return readCopies();
+    if (has('cut-off')) return undefined;
+    const { expected, record } = replace;
+    if (!isDeepStrictEqual(expected, readCopies().record)) return { ...readCopies(), hasConflict: true };
+    for (const node of nodes) if (!(node in record.requests)) rmSync(join(work, `request@${node}`), { force: true });
+    if (recordText(record) !== recordText(expected)) {
+      appendFileSync(join(work, 'changes'), `record=${recordText(record)}\n`);
+      writeFileSync(join(work, 'record'), recordText(record));
+    }
+    return readCopies();
+  }
+
   const path = join(work, `socket-${self}`);
   const server = createServer((request, response) => {
     void text(request).then((body) => {
+      if (request.url === '/v1/copies') {
+        const copies = accessCopies(JSON.parse(body) as CopiesRequest);
+        return response.writeHead(copies === undefined ? 503 : 200).end(JSON.stringify(copies ?? 'no quorum'));
+      }
       const words: string[] = [];
       for (let rest = body; rest !== '';) {
         const start = rest.indexOf(':') + 1;

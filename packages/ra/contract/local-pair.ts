@@ -20,7 +20,9 @@ case $7 in -G) cat "$file" 2>/dev/null || echo none ;; -D) rm -f "$file" ;; -v) 
   attrd_updater: `name=$2 node=$NODE; shift 2; [ "$1" != -N ] || { node=$2; shift 2; }
 if [ "$1" = -U ]; then crm_attribute -N $node -l reboot -n $name -v "$2"; else crm_attribute -N $node -l reboot -n $name -D; fi`,
   crm_node: 'echo n1 n2 n3',
-  crm_mon: `for node in n1 n2 n3; do echo "<node name=\\"$node\\" pending=\\"false\\" unclean=\\"false\\"/>"; done`,
+  'systole-copies': `status() { crm_attribute -N $1 -l forever -n db-data-status "$2" "$3"; }
+[ $1 != set-status ] || case $(status $3 -G) in "$4" | "$5") status $3 -v "$5" ;; *) exit 103 ;; esac
+echo "n1=$(status n1 -G) n2=$(status n2 -G) n3=$(status n3 -G)"; echo unbound`,
 };
 
 export class LocalPair implements AsyncDisposable {

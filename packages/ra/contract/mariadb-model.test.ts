@@ -7,7 +7,7 @@ import { synchronousModel as model } from '../../simulator/src/world/databases/s
 import { memberOf } from '../agents/mariadb/driver.ts';
 import { awaiting, perform } from '../drivers/replication/steps.ts';
 import type { Driver, Steps } from '../src/replication/member.ts';
-import { parseRecord } from '../src/replication/record.ts';
+import { parseRecord } from './record-text.ts';
 import { a, b, hasMariadb, Servers, timeoutMs } from './mariadb-servers.ts';
 
 type Outcome = 'refused' | 'waiting' | 'acknowledged';

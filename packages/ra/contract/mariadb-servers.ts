@@ -14,7 +14,8 @@ import { type Row, Session } from '../agents/mariadb/session.ts';
 import { readSettings } from '../agents/mariadb/settings.ts';
 import { terminate } from '../agents/mariadb/stop.ts';
 import { Instance } from '../drivers/replication/instance.ts';
-import { parseRecord, type ReplicationRecord } from '../src/replication/record.ts';
+import type { ReplicationRecord } from '../src/replication/record.ts';
+import { parseRecord } from './record-text.ts';
 import { callAgent } from '../test/call-agent.ts';
 import { fakeDaemon } from './fake-daemon.ts';
 
@@ -211,11 +212,11 @@ export class Servers {
   }
 
   force(node: string): void {
-    writeFileSync(join(this.work, `db-data-status@${node}`), 'FORCED');
+    writeFileSync(join(this.work, `request@${node}`), 'promote');
   }
 
   get record(): ReplicationRecord {
-    return parseRecord(this.attribute('systole_db_REPL_INFO', 'cluster') ?? '');
+    return parseRecord(readIfPresent(join(this.work, 'record')) ?? '');
   }
 
   /** The directories of the data that a node has kept. */

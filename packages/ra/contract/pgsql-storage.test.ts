@@ -87,7 +87,7 @@ describe('directories', options, () => {
       await pair.sh('n2', `rm -r $DATA/${path}`);
       expect((await pair.act('n2', 'promote')).stderr).toContain('it has lost the database files in');
       await pair.untilAttribute('n2', 'db-data-status', /DISCONNECT/);
-      await pair.untilAttribute('n2', 'replication-db', /^broken: it has lost the database files.*postgresql rejoin/);
+      await pair.untilAttribute('n2', 'replication-db', /^broken: it has lost the database files.*service rejoin/);
       await pair.sql('n1', 'INSERT INTO invoices VALUES (1)');
       pair.setStatus('n2', 'REJOIN');
       await pair.untilInSync('n2');

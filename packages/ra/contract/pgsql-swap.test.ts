@@ -8,6 +8,7 @@ import { needs, skipIf } from '../../../test/support/needs.ts';
 
 const scripts = {
   crm_attribute: '[ "$7" != -G ] || echo HOLD',
+  'systole-copies': 'echo n1=HOLD n2=HOLD; echo unbound',
   pg_controldata: `echo 'Database system identifier: 1
 Catalog version number: 1
 Latest checkpoint location: 0/1

@@ -7,7 +7,7 @@ import { blankServer } from '../../simulator/src/world/databases/server-model.ts
 import { memberOf } from '../agents/redis/driver.ts';
 import { awaiting, perform } from '../drivers/replication/steps.ts';
 import type { Driver, Steps } from '../src/replication/member.ts';
-import { parseRecord } from '../src/replication/record.ts';
+import { parseRecord } from './record-text.ts';
 import { a, b, hasRedis, Pair } from './redis-pair.ts';
 
 interface Servers {

@@ -23,9 +23,9 @@ describe('a pair of servers', { ...skipIf(hasRedis.unmet), timeout: 120_000 }, (
     await pair.must(a, 'start');
     expect((await pair.act(a, 'promote')).stderr).toContain(`${b} has newer data`);
     expect([a, b].map((node) => pair.attribute('score', node))).toEqual(['-INFINITY', '-INFINITY']);
-    writeFileSync(join(pair.work, `db-data-status@${b}`), 'FORCED');
+    writeFileSync(join(pair.work, `request@${b}`), 'promote');
     await pair.must(b, 'promote');
-    expect([await pair.redis(b, 'GET', 'old'), pair.attribute('db-data-status', b)]).toEqual(['1', '']);
+    expect([await pair.redis(b, 'GET', 'old'), pair.attribute('request', b)]).toEqual(['1', '']);
   });
 
   test('moves its link to TLS and to its own account without a full copy, and publishes a lag', async () => {

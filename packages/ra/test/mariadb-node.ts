@@ -268,7 +268,7 @@ export class MariadbNodes {
   }
 
   get record(): string {
-    return readFileSync(join(this.work, 'systole_db_REPL_INFO@cluster'), 'utf8');
+    return readFileSync(join(this.work, 'record'), 'utf8');
   }
 
   async use<Result>(node: string, work: (server: MariadbServer) => Promise<Result>): Promise<Result> {

@@ -15,7 +15,7 @@ import { stop } from '../agents/mariadb/stop.ts';
 import { hasLostLog, notify, promote, renewLineage } from '../src/replication/actions.ts';
 import type { Member, Steps } from '../src/replication/member.ts';
 import { tendPrimary } from '../src/replication/primary.ts';
-import { parseRecord } from '../src/replication/record.ts';
+import { parseRecord } from '../contract/record-text.ts';
 import { tendStandby } from '../src/replication/standby.ts';
 import { lineage, type MariadbNodes } from './mariadb-node.ts';
 import { compare, createFiles, lose, replicating, restart } from './mariadb-situations.ts';
@@ -70,7 +70,7 @@ test('a relay log with a gap is not applied, and a forced promotion keeps it', a
   await nodes.act('b', tendStandby);
   expect(nodes.get('db-position@b')).toBe('1 15 aof');
   await expect(nodes.act('b', ({ driver }) => driver.promote())).rejects.toThrow('has not applied its relay log');
-  nodes.set('db-data-status@b', 'FORCED');
+  nodes.set('request@b', 'promote');
   await nodes.act('b', promote);
   expect([nodes.server('b').applied, keptOn(nodes, 'b')]).toEqual([10, [expect.stringMatching(/-relay-log$/u)]]);
   expect(parseRecord(nodes.record)).toMatchObject({ term: 2, forced: 2 });

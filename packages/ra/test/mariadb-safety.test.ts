@@ -9,7 +9,7 @@ import { readSettings, serverArguments, unverified } from '../agents/mariadb/set
 import { launch } from '../agents/mariadb/start.ts';
 import { demote, notify, promote } from '../src/replication/actions.ts';
 import { tendPrimary } from '../src/replication/primary.ts';
-import { parseRecord } from '../src/replication/record.ts';
+import { parseRecord } from '../contract/record-text.ts';
 import { tendStandby } from '../src/replication/standby.ts';
 import { lineage, MariadbNodes } from './mariadb-node.ts';
 import { compare, createFiles, lose, replicating } from './mariadb-situations.ts';
@@ -275,7 +275,7 @@ test('a restarted standby waits for the last primary, and names the command that
   lose(nodes, 'a');
   nodes.server('b').threads.clear();
   await nodes.act('b', tendStandby);
-  expect(nodes.get('replication-db@b')).toMatch(/^broken: waiting for a, .* attribute b set db-data-status FORCED$/u);
+  expect(nodes.get('replication-db@b')).toMatch(/^broken: waiting for a, .* service promote db b$/u);
 });
 
 test.for([

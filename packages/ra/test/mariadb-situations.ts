@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { expect } from 'vitest';
 import type { Comparison } from '../src/replication/member.ts';
 import { tendPrimary } from '../src/replication/primary.ts';
-import { parseRecord } from '../src/replication/record.ts';
+import { parseRecord } from '../contract/record-text.ts';
 import { tendStandby } from '../src/replication/standby.ts';
 import { lineage, MariadbNodes } from './mariadb-node.ts';
 

@@ -117,7 +117,7 @@ describe('a replica that follows a primary', () => {
       'db-position@a': 'primary',
       'score@b': '50',
       'run/redis-db/following': '0',
-      'systole_db_REPL_INFO@cluster': `term=2 offset=100 in-sync=${members} ids=new`,
+      record: `term=2 offset=100 in-sync=${members} ids=new`,
       '127.0.0.1.INFO': info({ ...replica, ...linked, ...fields }),
     });
     await node.act('monitor');
@@ -130,7 +130,7 @@ describe('a replica that follows a primary', () => {
     ['detaches when the link is silent', { master_last_io_seconds_ago: 12 }, {}, true],
     ['detaches from a server that is not the recorded primary', { master_host: 'c' }, {}, true],
     ['detaches from a primary that is starting again', {}, { 'db-position@a': 'loading' }, true],
-    ['detaches if its promotion is forced', {}, { 'db-data-status@b': 'FORCED' }, true],
+    ['detaches if its promotion is forced', {}, { 'request@b': 'promote' }, true],
   ] as const)('without an announced primary, %s', async ([, fields, files, isDetached]) => {
     const node = await open({
       'run/redis-db/following': '0',
@@ -153,18 +153,18 @@ test.for([
     'run/redis-db/promoted': '',
     'run/redis-db/offset': '500',
     'replication-db@a': 'catching-up',
-    'systole_db_REPL_INFO@cluster': 'term=2 offset=100 in-sync=b ids=new',
+    record: 'term=2 offset=100 in-sync=b ids=new',
     '127.0.0.1.INFO': info({ ...fields, slave0: `ip=a,port=6379,state=online,${state}` }),
     '127.0.0.1.SETRANGE': '0',
   });
   expect((await node.act('monitor')).status).toBe(8);
-  expect(node.read('systole_db_REPL_INFO@cluster')).toContain(`in-sync=${members} `);
+  expect(node.read('record')).toContain(`in-sync=${members} `);
 });
 
 test('the first promotion waits only for the servers that can start', async () => {
   const node = await open({
     '127.0.0.1.INFO': info({ ...replica, master_replid: fullId('fresh') }),
-    'systole_db_REPL_INFO@cluster': 'none',
+    record: 'none',
     'db-position@a': '0 0 snapshot',
   });
   expect((await node.act('promote')).stderr).toContain('waiting for all 3 servers');
@@ -178,7 +178,7 @@ describe('a server that does not answer the agent', () => {
   const full = '-ERR max number of clients reached';
   const busy = '-BUSY Redis is busy running a script';
   const hung = silent;
-  const primary = { 'run/redis-db/promoted': '', 'systole_db_REPL_INFO@cluster': 'term=2 offset=9 in-sync=b ids=new' };
+  const primary = { 'run/redis-db/promoted': '', record: 'term=2 offset=9 in-sync=b ids=new' };
 
   test.for([
     [full, 191, 'has reached maxclients'],
@@ -207,20 +207,20 @@ describe('a server that does not answer the agent', () => {
     const node = await open({
       ...primary,
       '127.0.0.1.INFO': full,
-      'systole_db_REPL_INFO@cluster': 'term=2 offset=9 in-sync=b,a,c ids=new,old',
+      record: 'term=2 offset=9 in-sync=b,a,c ids=new,old',
       'replication-db@a': 'broken: cannot replicate',
       'replication-db@c': 'in-sync',
       'run/redis-db/in-sync.a': '-60000',
       'run/redis-db/in-sync.c': '-60000',
     });
     await node.act('monitor');
-    expect(node.read('systole_db_REPL_INFO@cluster')).toBe('term=2 offset=9 in-sync=b,c ids=new,old');
+    expect(node.read('record')).toBe('term=2 offset=9 in-sync=b,c ids=new,old');
   });
 
   test('leaves the record of another primary alone', async () => {
     const node = await open({ 'run/redis-db/promoted': '', '127.0.0.1.INFO': full });
     expect((await node.act('monitor')).stderr).not.toContain('cannot update');
-    expect(node.read('systole_db_REPL_INFO@cluster')).toBe('term=2 offset=100 in-sync=a,b ids=new,old');
+    expect(node.read('record')).toBe('term=2 offset=100 in-sync=a,b ids=new,old');
   });
 
   test.for([

@@ -60,7 +60,7 @@ export async function open(files: Files, server = 'echo; exec sleep 600') {
     'redis.conf': `dir ${work}/data`,
     'data/dump.rdb': 'own data',
     'run/redis-db/pid': `${child.pid} ${started}`,
-    'systole_db_REPL_INFO@cluster': 'term=2 offset=100 in-sync=a,b ids=new,old',
+    record: 'term=2 offset=100 in-sync=a,b ids=new,old',
     ...files,
   };
   for (const [path, text] of Object.entries(all)) write(path, text);

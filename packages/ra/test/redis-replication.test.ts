@@ -1,8 +1,9 @@
 /** What the monitor of `ocf:systole:redis` publishes about its server's data, which decides the next promotion. */
+import { globSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { fullId, info, type Node, open, replica } from './redis-node.ts';
 
-const record = 'systole_db_REPL_INFO@cluster';
+const record = 'record';
 const synchronized = { 'run/redis-db/synchronized': '' };
 const stored = (text: string) => ({ 'data/systole-position': text });
 const unknownId = { master_replid: fullId('fresh') };
@@ -62,16 +63,11 @@ describe('without a primary', () => {
 
   test.for([
     ['has everything', {}, synchronized, /^100 in-sync$/u],
-    ['is forced', {}, { 'db-data-status@b': 'FORCED' }, /^1000 in-sync$/u],
-    [
-      'is forced while loading',
-      { loading: 1 },
-      { 'db-data-status@b': 'FORCED' },
-      /^-INFINITY catching-up: it is loading/u,
-    ],
+    ['is forced', {}, { 'request@b': 'promote' }, /^1000 in-sync$/u],
+    ['is forced while loading', { loading: 1 }, { 'request@b': 'promote' }, /^-INFINITY catching-up: it is loading/u],
     ['is behind', {}, { 'db-position@a': '2 151 memory' }, /^-INFINITY catching-up: a has newer data$/u],
     ['waits for a peer to load', {}, { 'db-position@a': 'loading' }, /^-INFINITY catching-up: waiting for a to load/u],
-    ['waits for a stopped peer', {}, {}, /^-INFINITY broken: waiting for a.* b set db-data-status FORCED$/u],
+    ['waits for a stopped peer', {}, {}, /^-INFINITY broken: waiting for a.* service promote db b$/u],
     [
       'is stale beside a current replica',
       {},
@@ -100,7 +96,7 @@ describe('with a primary', () => {
   const linked = { master_host: 'a', master_link_status: 'up', master_last_io_seconds_ago: 1 };
 
   test('a replica that has connected leaves the election, and stores its position', async () => {
-    const leftovers = { 'db-position@b': '2 1 memory', 'db-data-status@b': 'FORCED', 'run/redis-db/kept': '' };
+    const leftovers = { 'db-position@b': '2 1 memory', 'request@b': 'promote', 'run/redis-db/kept': '' };
     const node = await monitored(
       { ...linked, ...withAof },
       { ...primary, ...leftovers, 'run/redis-db/without-aof': '' },
@@ -122,6 +118,20 @@ describe('with a primary', () => {
 
   test('a replica of the previous primary follows the new one', async () => {
     expect(orders(await monitored({ ...linked, ...empty, master_host: 'c' }, following))).toEqual(['REPLICAOF a 6379']);
+  });
+
+  test('a requested rejoin waits until the primary has released the replica, and then keeps its data', async () => {
+    const asked = {
+      ...following,
+      'request@b': 'rejoin',
+      'a.INFO': info({ role: 'master', master_replid: fullId('new'), master_repl_offset: 200 }),
+    };
+    const member = await monitored(linked, asked);
+    expect([orders(member), member.read('request@b')]).toEqual([[], 'rejoin']);
+    const released = await monitored(linked, { ...asked, record: 'term=2 offset=100 in-sync=a ids=new,old' });
+    expect(released.read('commands')).toMatch(/MULTI\nREPLICAOF NO ONE\nREPLICAOF .*\nEXEC\nREPLICAOF a 6379/u);
+    expect(released.read('request@b')).toBeUndefined();
+    expect(globSync(`${released.work}/data/systole-kept-*/dump.rdb`)).toHaveLength(1);
   });
 
   test('a server finishes loading its own data first', async () => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { exits, fullId, info, type Node, open, replica, silent } from './redis-node.ts';
 
-const record = 'systole_db_REPL_INFO@cluster';
+const record = 'record';
 const members = (nodes: string) => ({ [record]: `term=2 offset=100 in-sync=${nodes} ids=new` });
 const streaming = (node: string, lag = 0) => `ip=${node},port=6379,state=online,offset=600,lag=${lag}`;
 const minimums = (node: Node) => node.read('commands')?.match(/(?<=min-replicas-to-write )\d+/gu) ?? [];

@@ -100,6 +100,12 @@ async function coldStartWithEmptyPrimary(scene: Scene, database: Database): Prom
   await database.forcePromotion(scene);
 }
 
+async function rejoinStandby({ cluster, setup, active, standby, falseClaim }: Scene): Promise<void> {
+  await cluster.sh(active, `systole --force service rejoin ${setup.resource} ${standby}`);
+  const showsOldData = async (): Promise<boolean> => /kept[-/]/u.test(await cluster.sh(active, 'systole status'));
+  if (!(await holdsWithin(coldStartMs, showsOldData, 2000))) falseClaim(`${standby} has not kept its old data`);
+}
+
 async function cutWhileCatchingUp(scene: Scene, choices: Choices, database: Database): Promise<void> {
   const { cluster, observer, setup, standby } = scene;
   await drainStandby(scene, settle);
@@ -158,6 +164,7 @@ async function restoreSnapshot(scene: Scene, database: Database): Promise<void> 
 const fromRedundancy = (database: Database): readonly Omit<Kind, 'weight'>[] => [
   { name: 'isolated primary', inject: isolatePrimary },
   { name: 'switchover', lostWritesMax: 0, inject: switchOver },
+  { name: 'rejoin of a standby', lostWritesMax: 0, inject: rejoinStandby },
   { name: 'dead primary', inject: testPrediction },
   {
     name: 'dead standby',

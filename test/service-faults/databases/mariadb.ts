@@ -141,7 +141,6 @@ mariadb -e "PURGE BINARY LOGS TO '$(mariadb -Ne 'SHOW MASTER STATUS' | cut -f 1)
 mariadb -e 'CREATE OR REPLACE DATABASE restored'; mariadb restored </root/shop.sql`,
   rewrite: asRoot('ALTER TABLE orders FORCE, ALGORITHM=COPY'),
   delayApplying: "setsid -f mariadb -e 'FLUSH TABLES WITH READ LOCK; DO SLEEP(20)' >/dev/null 2>&1",
-  forcePromotion: ({ cluster, standby }) =>
-    cluster.sh(standby, `systole node attribute ${standby} set mariadb-server-data-status FORCED`),
+  forcePromotion: ({ cluster, standby }) => cluster.sh(standby, `systole --force service promote mariadb ${standby}`),
   faults: Object.entries(faults).map(([name, inject]) => ({ name, weight: 1, needsRedundancy: true, inject })),
 };

@@ -71,8 +71,7 @@ export const redis: Database = {
 ${local} --raw DUMP orders | head -c -1 >/root/orders; ${local} DEL restored; ${local} -x RESTORE restored 0 </root/orders`,
   rewrite: `${local} SUNIONSTORE orders orders; ${local} BGREWRITEAOF`,
   delayApplying: `${local} CLIENT PAUSE 20000 WRITE`,
-  forcePromotion: ({ cluster, standby }) =>
-    cluster.sh(standby, `systole node attribute ${standby} set redis-server-data-status FORCED`),
+  forcePromotion: ({ cluster, standby }) => cluster.sh(standby, `systole --force service promote redis ${standby}`),
   faults: Object.entries(faults).map(([name, inject]) => ({
     name,
     weight: 1,

@@ -2,7 +2,7 @@
  * The records of current copies as feature set 16 stores them, in the configuration: the cluster property `systole_ID_REPL_INFO` for an
  * election, and the permanent node attribute `ID-data-status` for an assignment and for the operator's requests.
  *
- * Only for feature set 16, except that `recordsInConfiguration` and `withoutRecords` must then move to `migrations.ts`, for old backups.
+ * Only for feature set 16, except for reading and removing them, which old backups and PostgreSQL's `rep_mode` still need.
  */
 import {
   type CopyRecord,

@@ -1,4 +1,5 @@
 /** The resources whose agents maintain a record of current copies. */
+import { traitsOf } from '@systole/ra/traits';
 import type { Configuration } from '../model/configuration.ts';
 import type { Primitive } from '../model/resources.ts';
 import { allPrimitives } from '../configuration/primitives.ts';
@@ -10,17 +11,12 @@ import { unconditionalValues } from '../options/read.ts';
  */
 export type CopyProtocol = 'election' | 'assignment';
 
-const protocols: ReadonlyMap<string, CopyProtocol> = new Map([
-  ['mariadb', 'election'],
-  ['redis', 'election'],
-  ['pgsql', 'assignment'],
-]);
-
 /** With `rep_mode`, `ocf:heartbeat:pgsql` keeps its own record. */
-const protocolOf = ({ agent, parameters }: Primitive): CopyProtocol | undefined =>
-  agent?.provider === 'systole' && !unconditionalValues(parameters).has('rep_mode')
-    ? protocols.get(agent.type)
-    : undefined;
+function protocolOf({ agent, parameters }: Primitive): CopyProtocol | undefined {
+  const { database, usesReplicationCore } = traitsOf(agent);
+  if (database === undefined || unconditionalValues(parameters).has('rep_mode')) return undefined;
+  return usesReplicationCore ? 'election' : 'assignment';
+}
 
 const known = new WeakMap<Configuration['resources'], ReadonlyMap<string, CopyProtocol>>();
 

@@ -37,9 +37,6 @@ export function withFirstCopy(cib: Cib, resource: string, primary: string, stand
   return withCopyRecord(cib, resource, withPromotion(outdated, primary));
 }
 
-/** Undoes the creation of a database. */
-export const withoutFirstCopy = (cib: Cib, resource: string): Cib => withCopyRecord(cib, resource, emptyCopyRecord);
-
 // Only for feature set 16: the conversion, and its inverse.
 
 /** Moves the records from the configuration to the status. */

@@ -18,7 +18,7 @@ export const taskGroups: readonly TaskGroup[] = [
   ),
   group(
     'Keep data',
-    'postgresql setup, mariadb setup, redis setup, service promote, service verify, service replace-disk, ' +
+    'postgresql setup, mariadb setup, redis setup, service promote, service rejoin, service verify, service replace-disk, ' +
       'service replace-node, service rotate-password, backup, restore',
   ),
   group(

@@ -3,7 +3,7 @@ import { any, type Level } from '../interpreter/command-tree.ts';
 import { postgresqlOptions } from '../options/postgresql.ts';
 import { setupOf } from './databases.ts';
 
-const recovery = () => import('../commands/postgresql/recovery.ts');
+const recovery = () => import('../commands/service/recovery.ts');
 
 const onThisNode = { arguments: [any('OPTION', 'text')], isRaw: true, needsCluster: true } as const;
 
@@ -48,23 +48,25 @@ export const postgresql: Level = {
       word: 'promote',
       summary: 'promote the server on this node although it may lack acknowledged transactions',
       safety: 'override',
-      details:
-        'Use it only if the primary is lost permanently. It shows what will be lost, and asks for confirmation. If the ' +
-        'former primary returns, it keeps its data and waits for "systole postgresql rejoin".',
+      details: 'A spelling of "systole service promote NAME NODE" for the database on this node.',
       options: postgresqlOptions,
       ...onThisNode,
-      run: async (context, args) => (await recovery()).promote(context, args),
+      run: async (context, args) => {
+        const { localPostgresql, promote } = await recovery();
+        await promote(context, ...(await localPostgresql(context, args)));
+      },
     },
     {
       word: 'rejoin',
       summary: "replace this node's data with a copy of the primary's",
       safety: 'override',
-      details:
-        'Transactions that only this node has are lost, so it asks for confirmation. The old data is deleted when the ' +
-        'copy is complete. After an ordinary failover, a node rejoins without this command.',
+      details: 'A spelling of "systole service rejoin NAME NODE" for the database on this node.',
       options: postgresqlOptions,
       ...onThisNode,
-      run: async (context, args) => (await recovery()).rejoin(context, args),
+      run: async (context, args) => {
+        const { localPostgresql, rejoin } = await recovery();
+        await rejoin(context, ...(await localPostgresql(context, args)));
+      },
     },
   ],
 };

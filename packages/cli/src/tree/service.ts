@@ -267,16 +267,31 @@ export const service: Level = {
     },
     {
       word: 'promote',
-      summary: 'start a service on an outdated copy of its replicated volume, and lose the newer data',
+      summary: 'start a database or a replicated volume on an outdated copy, and lose the newer data',
       safety: { simulatedAs: 'import' },
       needsCluster: true,
       details:
-        'Use it only if the node or the disk with the current data is lost permanently. The command states what will be lost, ' +
-        'and asks for confirmation; without a terminal, it requires --force. If the other node returns, its copy is overwritten.',
+        'Use it only if the node or the disk with the current data is lost permanently, or to start a stopped database from a restored ' +
+        'backup. The command states what will be lost, and asks for confirmation; without a terminal, it requires --force. If the ' +
+        'other node returns, a database keeps its old data, and a volume overwrites it.',
       examples: ['systole service promote wiki n2'],
       arguments: [one('NAME', 'resource'), one('NODE', 'node')],
       run: async (context, [name = '', node = '']) =>
-        (await import('../commands/service/volume-repair.ts')).promote(context, name, node),
+        (await import('../commands/service/recovery.ts')).promote(context, name, node),
+    },
+    {
+      word: 'rejoin',
+      summary: "replace the data of a database's standby with a new copy of the primary's",
+      safety: { simulatedAs: 'import' },
+      needsCluster: true,
+      details:
+        'Use it for a standby whose data is damaged, or that waits for your decision. After an ordinary failover, a node rejoins ' +
+        'without it. The old data is kept beside the new copy until you delete it; "systole status" shows where. The command asks ' +
+        'for confirmation; without a terminal, it requires --force.',
+      examples: ['systole service rejoin db n1'],
+      arguments: [one('NAME', 'resource'), one('NODE', 'node')],
+      run: async (context, [name = '', node = '']) =>
+        (await import('../commands/service/recovery.ts')).rejoin(context, name, node),
     },
     {
       word: 'rotate-password',

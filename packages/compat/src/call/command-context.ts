@@ -1,6 +1,6 @@
 /** The interface between Pacemaker's tools and the node: what a command can read and request, and what it returns. */
 import type { Override, StatusReport } from '@systole/api';
-import type { AttributeSet, Cib, Pair, XmlOutput } from '@systole/cib';
+import type { AttributeSet, Cib, Copies, CopiesRequest, Pair, XmlOutput } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import type { QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
 import type { ErrorCode, Result } from '@systole/kernel';
@@ -51,6 +51,10 @@ export interface CommandContext {
   /** Runs the policy engine, which the daemon does in another process. */
   readonly plan: <Job extends PlanningJob>(job: Job) => Promise<QuestionOutcome<PlanningResult<Job>>>;
   readonly request: (request: NodeRequest) => Promise<Answer>;
+  /** The route for the records of current copies. Absent for a file, and for a caller with limited permissions. */
+  readonly copies?: (
+    request: CopiesRequest,
+  ) => Promise<{ readonly ok: true; readonly value: Copies } | Extract<Answer, { ok: false }>>;
   /** Resolves to true when the cluster is idle, or to false after the timeout. */
   readonly untilIdle: (timeoutMs: number, resource?: string) => Promise<boolean>;
 }

@@ -15,3 +15,6 @@ export const sharesRollouts = 17;
 
 /** The procedure of a service ends by comparing the result with the definition, and one that adds a volume can change other options. */
 export const verifiesDefinitions = 17;
+
+/** The records of current copies are in the status, and a change of one raises the epoch. */
+export const storesCopiesInStatus = 17;

@@ -1,5 +1,5 @@
 /** Events for the log and the timeline, each with a human-readable text and structured fields. */
-import { type Cib, formatVersion, isForcedStop, isReloadRecord, type ResourceNames } from '@systole/cib';
+import { type Cib, formatVersion, isForcedStop, isReloadRecord, type ResourceNames, touchesCopies } from '@systole/cib';
 import { confirmedManually, declaredDown, describeOutcome, isOnlyByWatchdog, type Report } from '@systole/kernel';
 import type { DepartedMember } from './contract.ts';
 import type { ChangeMessage, Fenced, ResultMessage } from './messages.ts';
@@ -122,8 +122,13 @@ export function configurationChanged(
       ?.trim()
       .replaceAll(/\s*\\\n\s*/g, ' ')
       .replaceAll(/\s*\n\s*/g, '; ') ?? `${change.edits.length} edits`;
-  return report(isRenewal ? 'debug' : 'info', 'cib.changed', `CIB ${version} by ${user} on ${from}: ${what}`, {
-    user,
-    version,
-  });
+  return report(
+    isRenewal && !touchesCopies(change) ? 'debug' : 'info',
+    'cib.changed',
+    `CIB ${version} by ${user} on ${from}: ${what}`,
+    {
+      user,
+      version,
+    },
+  );
 }

@@ -8,6 +8,7 @@
  * applied it.
  */
 import {
+  type Cib,
   clusterOption,
   clusterStopAttribute,
   type Conflict,
@@ -168,7 +169,7 @@ export class ClientRequests {
 
   /**
    * Handles the replacement of this node's CIB by a different one. Changes left open by the previous view were applied
-   * to this node's CIB; whether the other has them is unknown unless the configurations are equal. Otherwise a
+   * to this node's CIB; whether the other has them is unknown unless the configurations and the records of current copies are equal. Otherwise a
    * minority's last change could be confirmed by an empty change on top of a CIB that never contained it.
    */
   replaced(ours: ReplicaState, theirs: ReplicaState): void {
@@ -185,7 +186,8 @@ export class ClientRequests {
 
   #dropUnconfirmed({ cib: before }: ReplicaState, { cib: after }: ReplicaState): void {
     const open = [...this.#unconfirmed, ...[...this.#barriers.values()].flat()];
-    if (open.length === 0 || JSON.stringify(before.configuration) === JSON.stringify(after.configuration)) return;
+    const textOf = ({ configuration, status }: Cib): string => JSON.stringify([configuration, status.copies]);
+    if (open.length === 0 || textOf(before) === textOf(after)) return;
     for (const requestId of open) {
       this.#refuse(
         requestId,

@@ -11,6 +11,7 @@ import {
   type Json,
   type ReplicaState,
   touchesConfiguration,
+  touchesCopies,
 } from '@systole/cib';
 import type { ChangeMessage, ControllerMessage } from '../contract/messages.ts';
 
@@ -21,6 +22,9 @@ export type RequestOutcome = 'applied' | 'resend' | 'unknown';
 export function outcomeIn(theirs: ReplicaState, ours: ReplicaState, message: ControllerMessage): RequestOutcome {
   if (message.type === 'cleaned' || message.type === 'markFailed') return 'unknown'; // they leave no record
   if (message.type !== 'change' || message.change.edits.length === 0) return 'resend';
+  // A record of current copies may have been replaced and then restored, so that the change would apply a second time.
+  if (!touchesConfiguration(message.change) && touchesCopies(message.change))
+    return theirs.cib.version.epoch === ours.cib.version.epoch ? 'resend' : 'unknown';
   if (!touchesConfiguration(message.change))
     return isEqual(asJson(theirs.cib.status.tickets), asJson(ours.cib.status.tickets)) ? 'resend' : 'unknown';
   if (isRecorded(theirs, ours, message)) return 'applied';

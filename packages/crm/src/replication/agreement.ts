@@ -11,7 +11,14 @@
  * If members have lost their CIB and no other member has one, no `state` is sent. Nothing is started or stopped until a
  * member with a CIB joins, or an operator forces the cluster to proceed.
  */
-import { type CibVersion, compareVersions, formatVersion, type Replica, type ReplicaState } from '@systole/cib';
+import {
+  type CibVersion,
+  compareVersions,
+  formatVersion,
+  type Replica,
+  type ReplicaState,
+  withCopiesInConfiguration,
+} from '@systole/cib';
 import type { QueueUsage } from '@systole/kernel';
 import { reconciled } from './apply-message.ts';
 import type { CrmInput, CrmOptions, LastCommit } from '../contract/contract.ts';
@@ -19,7 +26,7 @@ import type { CrmContext } from '../contract/crm-context.ts';
 import type { ControllerMessage, Hello, Position, SupersededMessage, StatePart } from '../contract/messages.ts';
 import { compareRanks, type Rank, rankIn } from '../contract/rank.ts';
 import { report } from '../contract/reports.ts';
-import { featureSet } from '../contract/feature-set.ts';
+import { featureSet, storesCopiesInStatus } from '../contract/feature-set.ts';
 import { gaveWay, wasInterrupted } from './superseded.ts';
 import type { MessageQueue } from './message-queue.ts';
 import type { LocalNodeState } from '../member/local-node-state.ts';
@@ -212,20 +219,28 @@ export class Agreement {
       ...this.#features,
       ...[...view.hellos].map(([name, member]) => [name, member.featureSet] as const),
     ]);
-    const { options, replica, messageQueue } = this.#parts;
+    const { options, messageQueue } = this.#parts;
     const { loss } = this;
     if (loss !== undefined) {
       this.#parts.context.emit(report('error', 'cib.lost', loss, {}));
       return;
     }
     if (newestCibHolderOf(candidates(view)).name === options.self) {
-      messageQueue.post({ type: 'state', replica: replica.state }, true);
+      messageQueue.post({ type: 'state', replica: this.#offered }, true);
     }
+  }
+
+  /** Only for feature set 16: a node that has been downgraded needs the records of current copies before it acts. */
+  get #offered(): ReplicaState {
+    const { state } = this.#parts.replica;
+    return this.commonFeatureSet >= storesCopiesInStatus
+      ? state
+      : { ...state, cib: withCopiesInConfiguration(state.cib) };
   }
 
   /** Handles the rejection of this node's `state` for exceeding the message size limit. */
   stateTooLarge(): void {
-    for (const part of splitState(this.#parts.replica.state)) this.#parts.messageQueue.post(part, true);
+    for (const part of splitState(this.#offered)) this.#parts.messageQueue.post(part, true);
   }
 
   statePartDelivered(from: string, { index, count, text }: StatePart): void {

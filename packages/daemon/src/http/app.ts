@@ -17,6 +17,7 @@ import { networkHandlers } from './routes/network.ts';
 import { postgresqlHandlers } from './routes/postgresql.ts';
 import { resilienceHandlers } from './routes/resilience.ts';
 import { serviceDefinitionHandlers } from './routes/service-definitions.ts';
+import { copiesHandlers } from './routes/copies.ts';
 import { jobHandlers } from './routes/jobs.ts';
 import { servicePlanHandlers } from './routes/service-plans.ts';
 import { serviceReloadHandlers } from './routes/service-reload.ts';
@@ -42,6 +43,7 @@ export function createApp(backend: Backend): App {
     ...resilienceHandlers(backend),
     ...postgresqlHandlers(),
     ...jobHandlers(backend),
+    ...copiesHandlers(backend),
     ...serviceReloadHandlers(),
     ...serviceVersionHandlers(backend),
     ...serviceHandlers,

@@ -1,7 +1,7 @@
 /** Findings from the transient node attributes that `ocf:systole:pgsql` publishes about its servers. */
 import { postgresqlPairs } from '@systole/admission/lint/postgresql';
 import type { StatusFinding, StatusReport, WeakPoint } from '@systole/api';
-import { allPrimitives, type Cib, configuredNames, unconditionalValues } from '@systole/cib';
+import { allPrimitives, type Cib, configuredNames, copyRecordOf, unconditionalValues } from '@systole/cib';
 import { listed, printable, sh } from '@systole/kernel';
 import { keptDataFindings } from './kept-data.ts';
 
@@ -23,8 +23,7 @@ function pairsIn({ configuration, status }: Cib): readonly (readonly Server[])[]
   return postgresqlPairs(configuration).map(({ id: resource, nodes }) =>
     nodes.map((node) => {
       const state = status.nodes.find(({ id, name = id }) => name === node);
-      const permanent = configuration.nodes.find(({ name }) => name === node)?.attributes ?? [];
-      const isPrimary = unconditionalValues(permanent).get(`${resource}-data-status`) === 'LATEST';
+      const isPrimary = copyRecordOf({ configuration, status }, resource).copies[node] === 'primary';
       const attributes = unconditionalValues(state?.transientAttributes ?? []);
       return { resource, service: configuredNames(configuration).serviceOf(resource), node, isPrimary, attributes };
     }),

@@ -123,6 +123,6 @@ function firstCommit(rows: readonly ConfigurationRow[], last: number): number {
 function followUndo(rows: readonly ConfigurationRow[], index: number): number {
   const origin = originOf(rows[index] ?? {});
   if (origin.type !== 'undo') return index;
-  const target = rows.findIndex(({ version }) => version.epoch === origin.epoch);
+  const target = rows.findLastIndex(({ version }) => version.epoch <= origin.epoch);
   return target === -1 || target >= index ? index : followUndo(rows, target);
 }

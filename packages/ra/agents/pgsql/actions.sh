@@ -250,6 +250,7 @@ agent_promote() {
 	start_job checkpoint
 	offer_promotion
 	report_replication ''
+	publish data-end ''
 	return "$OCF_SUCCESS"
 }
 

@@ -1,16 +1,13 @@
 # shellcheck shell=sh
 # The nodes of the resource, and what the cluster has recorded about them.
 #
-# The permanent node attribute PRIMITIVE-data-status records which nodes have every acknowledged transaction:
+# The cluster's record of current copies gives each node a status, which shows which nodes have every acknowledged transaction:
 #   LATEST          It does, and was the last primary.
 #   STREAMING|SYNC  It does, because the primary waits for it.
 #   FORCED          An operator has declared that it does.
 #   DISCONNECT      It may not. An asynchronous standby has this status too.
 #   HOLD            It may have transactions that the primary lacks, and waits for an operator.
 #   REJOIN          An operator has allowed its data to be replaced.
-
-# The exit code of crm_attribute for a node that has been removed from the cluster.
-no_such_node=105
 
 self=${OCF_RESKEY_CRM_meta_on_node:-$(uname -n)}
 others=''
@@ -36,8 +33,30 @@ read_awaited() {
 	! has_flag sync || read -r awaited <"$run_dir/sync" || awaited=$others
 }
 
+# copies COMMAND [ARGUMENT...]: sets `recorded` to the words NODE=STATUS, and `unbound` to the nodes that may obey another record.
+copies() {
+	copies_command=$1
+	shift
+	copies_answer=$(systole-copies "$copies_command" "$name" "$@") || return
+	{ read -r recorded && read -r _ unbound; } <<END
+$copies_answer
+END
+}
+
+# find_status NODE: sets `listed_status`. Fails if the cluster no longer has that node.
+find_status() {
+	listed_status=" $recorded"
+	case $listed_status in *" $1="*) listed_status=${listed_status#*" $1="} listed_status=${listed_status%% *} ;; *) return 1 ;; esac
+}
+
 read_own_status() {
-	own_status=$(attribute "$self" forever "$name-data-status")
+	copies status && find_status "$self" && own_status=$listed_status
+}
+
+# is_node_bound NODE: whether that node is bound by this partition's changes. In a split brain of two nodes, both sides have quorum
+# and accept them.
+is_node_bound() {
+	copies status && ! is_listed "$1" "$unbound"
 }
 
 # Sets `own_status`, `peer` and `peer_status`. `watched` are the other nodes, including one that has left node_list while commits wait
@@ -48,8 +67,7 @@ read_statuses() {
 	watched=$others statuses='' removed='' peer_rank=-1
 	for listed in $awaited; do is_listed "$listed" "$watched" || watched="$watched $listed"; done
 	for listed in $watched; do
-		listed_status=$(attribute "$listed" forever "$name-data-status") ||
-			{ [ $? = $no_such_node ] && listed_status=DISCONNECT removed="$removed $listed"; } || return
+		find_status "$listed" || listed_status=DISCONNECT removed="$removed $listed"
 		statuses="$statuses $listed=$listed_status"
 		rank_status "$listed_status"
 		[ "$rank" -le $peer_rank ] || peer=$listed peer_status=$listed_status peer_rank=$rank
@@ -72,9 +90,10 @@ select_current() {
 	[ -n "$current" ]
 }
 
-# set_status NODE STATUS: returns when the change is durable.
+# set_status NODE STATUS: returns when the change is durable. It fails if the node's status has changed since it was read.
 set_status() {
-	crm_attribute -N "$1" -l forever -n "$name-data-status" -v "$2" || return
+	if [ "$1" = "$self" ]; then node_status=$own_status; else recall_status "$1"; fi
+	copies set-status "$1" "$node_status" "$2" || return
 	case $1 in "$self") own_status=$2 ;; "$peer") peer_status=$2 ;; esac
 	statuses=" $1=$2${statuses:-}"
 }

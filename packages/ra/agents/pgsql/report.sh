@@ -35,7 +35,7 @@ publish() {
 # Kept data is still there.
 withdraw_report() {
 	for attribute_name in pending-restart settings file-settings unsafe-settings logical-slots archive-failing low-space \
-		missing-libraries lost-files admits-clients checkpoint-failed; do publish $attribute_name ''; done
+		missing-libraries lost-files admits-clients checkpoint-failed data-end; do publish $attribute_name ''; done
 }
 
 # Reading pg_file_settings updates pending_restart in this session, so changes count before a reload too.

@@ -13,7 +13,7 @@ report_broken() {
 }
 
 report_held() {
-	report_replication broken '' "$1; save what you need from it, then run \"systole postgresql rejoin\" on $self"
+	report_replication broken '' "$1; save what you need from it, then run \"systole service rejoin $name $self\""
 }
 
 # report_failure TEXT: adds the last error that a step has written to $run_dir/rebuild.
@@ -65,7 +65,7 @@ report_no_primary() {
 	elif has_usable_data && ! is_marked rewound; then
 		select_current "$others" || current=$peer
 		case $current in *' '*) lost="$(in_words "$current" and) are" ;; *) lost="$current is" ;; esac
-		report_broken "there is no primary, and $self is not promoted because $obstacle; if $lost lost permanently, run \"systole postgresql promote\" on $self"
+		report_broken "there is no primary, and $self is not promoted because $obstacle; if $lost lost permanently, run \"systole service promote $name $self\""
 	else
 		report_broken "there is no primary, and $obstacle"
 	fi
@@ -192,7 +192,7 @@ elect_first_primary() {
 	case $verdict in
 	wait) report_replication catching-up '' "waiting for $node, to choose the first primary" ;;
 	missing) report_broken "$data has no database" ;;
-	different) report_broken "$self and $node have different databases; run \"systole postgresql promote\" on the node whose data you want to keep" ;;
+	different) report_broken "$self and $node have different databases; choose one with \"systole service promote $name NODE\"" ;;
 	win) reset_record && set_status "$self" LATEST && update_score ;;
 	esac
 }
@@ -209,11 +209,19 @@ is_awaiting_promotion() {
 	has_flag offline && may_resume && ! is_unchanged resume-wait '' "$resume_wait_s"
 }
 
+# "systole service promote" shows it to the operator.
+publish_data_end() {
+	is_running && data_end=$(sql_if_full 3 "SELECT format('%s (WAL position %s)',
+		date_trunc('second', coalesce(pg_last_xact_replay_timestamp(), (pg_control_checkpoint()).checkpoint_time)),
+		greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()))") || data_end=''
+	publish data-end "$data_end"
+}
+
 agent_follow() {
 	enter_cgroup
 	check_directories
 	if [ "$storage_state" = unmounted ] && { is_marked replacing || ! read_statuses || [ "$own_status" != REJOIN ]; }; then
-		report_broken "$storage_problem; mount it, or if that disk is lost, run \"systole postgresql rejoin\" on $self"
+		report_broken "$storage_problem; mount it, or if that disk is lost, run \"systole service rejoin $name $self\""
 		return
 	fi
 	! is_marked replacing || swap_in_copy || return
@@ -222,13 +230,17 @@ agent_follow() {
 	! has_flag offline || ! has_usable_data || [ "$own_status" = REJOIN ] || go_online
 	repair_replay
 	if [ "$own_status $peer_status" = 'none none' ]; then
+		publish_data_end
 		elect_first_primary
 	elif is_held; then
 		detach
+		publish_data_end
 		report_held "$self may have acknowledged transactions that $peer lacks"
 	elif ! wait_until 3 has_found_primary; then
+		publish_data_end
 		report_no_primary
 	else
+		publish data-end ''
 		follow_primary
 	fi
 }

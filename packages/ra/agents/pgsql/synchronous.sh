@@ -39,7 +39,7 @@ exclude_others() {
 		report_replication catching-up '' "waiting for it to connect to $self" "$node"
 	done
 	# An earlier attempt may not have reached the other nodes. Changes arrive in order, so a new one confirms it.
-	$is_written || crm_attribute -N "$self" -l forever -n "$name-alone-since" -v "$(date -u +%FT%T.%NZ)" || return
+	$is_written || copies confirm || return
 	are_bound "$rivals" && read_statuses && ! select_current "$rivals"
 }
 

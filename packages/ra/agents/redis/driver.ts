@@ -55,6 +55,11 @@ function driverOf(server: RedisServer): Driver {
     keep: (kind, primary) => awaiting(keepFiles(server, kind, primary).then(() => undefined, messageOf)),
     // Redis decides by itself whether it needs a full copy.
     follow: (primary) => awaiting(replicateFrom(server, primary)),
+    // A promotion gives it a lineage that the primary does not know. In a transaction, no client can write meanwhile.
+    *disownHistory() {
+      for (const command of [['MULTI'], ['REPLICAOF', 'NO', 'ONE'], ['REPLICAOF', ...nowhere], ['EXEC']])
+        yield* order(...command);
+    },
     explain: (problem, primary) => awaiting(problem === 'save' ? server.saveFailure() : server.linkFailure(primary)),
   };
 }

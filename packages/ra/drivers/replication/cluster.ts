@@ -1,18 +1,18 @@
 /**
- * The cluster, as a replicated database's agent sees it. The record is the cluster property `systole_NAME_REPL_INFO`. Announcements and
- * reports are the transient node attributes `NAME-position` and `replication-NAME`.
+ * The cluster, as a replicated database's agent sees it. Announcements and reports are the transient node attributes `NAME-position` and
+ * `replication-NAME`.
  */
 import { existsSync } from 'node:fs';
+import type { Copies, CopiesRequest } from '../../src/replication/copy-record.ts';
 import type { Cluster, Steps, View } from '../../src/replication/member.ts';
 import {
   type Announcement,
   formatAnnouncement,
   parseAnnouncement,
-  parseRecord,
-  recordProperty,
+  replicationRecordOf,
 } from '../../src/replication/record.ts';
 import type { AgentCall } from '../../src/resident.ts';
-import { runTool, socketOf } from './daemon-tool.ts';
+import { accessCopies, runTool, socketOf } from './daemon.ts';
 import { awaiting } from './steps.ts';
 
 /** Stands for a node in a rehearsal, which needs no daemon. */
@@ -34,13 +34,11 @@ function parseAddresses(keys: string): ReadonlyMap<string, string> {
 export class ClusterTools implements Cluster {
   readonly #call: AgentCall;
   readonly #resource: string;
-  readonly #self: string;
   #addresses: ReadonlyMap<string, string> | undefined;
 
-  constructor(call: AgentCall, resource: string, self: string) {
+  constructor(call: AgentCall, resource: string) {
     this.#call = call;
     this.#resource = resource;
-    this.#self = self;
   }
 
   /** An agent must also be able to check and stop its server without a daemon. */
@@ -86,14 +84,6 @@ export class ClusterTools implements Cluster {
     return this.#write('attrd_updater', '-n', name, ...(value === undefined ? ['-D'] : ['-U', value]));
   }
 
-  get #property(): readonly string[] {
-    return ['crm_attribute', '-t', 'crm_config', '-n', recordProperty(this.#resource)];
-  }
-
-  get #dataStatus(): readonly string[] {
-    return ['crm_attribute', '-N', this.#self, '-l', 'forever', '-n', `${this.#resource}-data-status`];
-  }
-
   /** A primary is recorded before it announces itself, so the record is read last. */
   async view(): Promise<View> {
     const [positions, reports] = await Promise.all([
@@ -105,16 +95,17 @@ export class ClusterTools implements Cluster {
       const announcement = parseAnnouncement(text);
       if (announcement !== undefined) announcements.set(node, announcement);
     }
-    const record = parseRecord(await this.#read([...this.#property, '-G', '-q', '-d', 'none']));
-    return { record, announcements, reports };
+    const stored = (await accessCopies(this.#call, { resource: this.#resource }))?.record;
+    if (stored === undefined) throw new Error('cannot read the replication state from the cluster');
+    return { stored, record: replicationRecordOf(stored), announcements, reports };
   }
 
   read(): Steps<View> {
     return awaiting(this.view());
   }
 
-  writeRecord(text: string): Steps<boolean> {
-    return awaiting(this.#write(...this.#property, '-s', 'systole-replication', '-v', text));
+  copies(replace?: CopiesRequest['replace']): Steps<Copies | undefined> {
+    return awaiting(accessCopies(this.#call, { resource: this.#resource, ...(replace && { replace }) }));
   }
 
   announce(announcement: Announcement | undefined): Steps<boolean> {
@@ -129,29 +120,5 @@ export class ClusterTools implements Cluster {
 
   report(state: string | undefined): Steps<boolean> {
     return awaiting(this.setValue(`replication-${this.#resource}`, state));
-  }
-
-  *isForced(): Steps<boolean> {
-    return (yield* awaiting(this.#run([...this.#dataStatus, '-G', '-q', '-d', 'none']))) === 'FORCED';
-  }
-
-  clearForced(): Steps<boolean> {
-    return awaiting(this.#write(...this.#dataStatus, '-D'));
-  }
-
-  isBound(node: string): Steps<boolean> {
-    return awaiting(this.#isBound(node));
-  }
-
-  /** A member receives every change before it is acknowledged, and a node that has been fenced or has shut down runs nothing. */
-  async #isBound(node: string): Promise<boolean> {
-    const nodes = await this.#run(['crm_mon', '--output-as=xml', '--exclude=all', '--include=nodes']);
-    const element = nodes?.match(/<node [^>]*>/gu)?.find((one) => one.startsWith(`<node name="${node}"`)) ?? '';
-    if (element.includes('pending="false"') && element.includes('unclean="false"')) return true;
-    // The exit code only reports the quorum. Without an answer, assume the mode with fewer guarantees.
-    const { output } = await runTool(this.#call, ['corosync-quorumtool', '-s']);
-    if (output.trim() === '' || output.includes('2Node')) return false;
-    const policy = await this.#run('crm_attribute -t crm_config -n no-quorum-policy -G -q -d stop'.split(' '));
-    return policy !== undefined && policy !== 'ignore';
   }
 }

@@ -13,7 +13,7 @@ import type { AgentAnswer, AgentCall, ResidentAgent, RunOptions } from '../../sr
 import { describeProcessEnd } from '../../src/result.ts';
 import { signalAll } from '../systemd/processes.ts';
 import { ClusterTools } from './cluster.ts';
-import { runTool } from './daemon-tool.ts';
+import { runTool } from './daemon.ts';
 import { marksIn } from './marks.ts';
 import { awaiting, perform } from './steps.ts';
 
@@ -94,7 +94,7 @@ export class Instance {
     this.runtime = `${state}/${kind}-${this.resource}`;
     this.marks = marksIn(this.runtime, call.signal);
     this.bootMarks = marksIn(state, call.signal);
-    this.cluster = new ClusterTools(call, this.resource, self);
+    this.cluster = new ClusterTools(call, this.resource);
   }
 
   /** Another process of the same resource, with its own runtime directory. */

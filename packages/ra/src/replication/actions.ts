@@ -1,7 +1,9 @@
 /** The part of each agent action that is the same for all replicated databases. The agent starts, stops and checks the server itself. */
+import { copyRequests } from './copy-record.ts';
 import { type Member, report, scores, type Server, type Steps, type View, wordsOf } from './member.ts';
 import { applyGate, handOver, tendPrimary, timesOf } from './primary.ts';
-import { endForcedPromotion, enterElection, objectionIn, tendStandby, vote } from './standby.ts';
+import { enterElection, objectionIn, tendStandby, vote } from './standby.ts';
+import { endRequest, isRequested } from './stored-record.ts';
 
 /** How long a server waits for the positions of the others before a promotion. */
 const positionsWaitMs = 3000;
@@ -50,7 +52,7 @@ export function* renewLineage(member: Member): Steps {
 function* takeOver(member: Member, server: Server): Steps {
   const { self, driver, cluster, marks } = member;
   const view = yield* enterElection(member, server, yield* cluster.read());
-  const isForced = yield* cluster.isForced();
+  const isForced = isRequested(member, view, 'promote');
   const objection = objectionIn(member, view, isForced);
   if (objection !== undefined) throw new Error(`cannot be promoted: ${objection.text}`);
   forgetStandbys(member);
@@ -83,7 +85,8 @@ export function* promote(member: Member, server: Server): Steps {
   const view = yield* cluster.read();
   const { record } = yield* tendPrimary(member, yield* driver.observe(), view, true);
   if (record === undefined) throw new Error('cannot record the promotion in the cluster');
-  yield* endForcedPromotion(member);
+  // A primary's data is not to be replaced either.
+  for (const request of copyRequests) yield* endRequest(member, view, request);
   yield* report(member, view, undefined);
 }
 

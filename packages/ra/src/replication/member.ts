@@ -2,6 +2,7 @@
  * What the replication core needs from a node: its database server, the cluster, and a little state. The core performs no I/O itself, so
  * the agents and the simulator run the same code.
  */
+import type { Copies, CopiesRequest, CopyRecord } from './copy-record.ts';
 import type { Announcement, Guarantee, Position, ReplicationRecord } from './record.ts';
 import type { Kept, Relation } from './rejoin.ts';
 import type { Gate, Replica } from './standbys.ts';
@@ -74,11 +75,15 @@ export interface Driver {
   /** Preserves the data. Returns the reason if it cannot. */
   keep(kind: Kept, primary: string): Steps<string | undefined>;
   follow(primary: string, rebuild: boolean): Steps;
+  /** Makes the next `follow` take a full copy, for a server that would otherwise decide that by itself. */
+  disownHistory?(): Steps;
   /** For the operator: why the server cannot save its data, or cannot replicate. */
   explain(problem: 'save' | 'link', primary: string): Steps<string>;
 }
 
 export interface View {
+  /** The record as the cluster stores it, with the operator's requests. */
+  readonly stored: CopyRecord;
   readonly record: ReplicationRecord;
   readonly announcements: ReadonlyMap<string, Announcement>;
   /** Each standby's replication state, as the status shows it. */
@@ -88,16 +93,12 @@ export interface View {
 /** A read throws if it fails. A write returns false, and may still take effect. Writes take effect in order. */
 export interface Cluster {
   read(): Steps<View>;
-  writeRecord(text: string): Steps<boolean>;
+  /** Reads the record of current copies, or replaces it. Undefined if the cluster has not answered or confirmed that. */
+  copies(replace?: CopiesRequest['replace']): Steps<Copies | undefined>;
   announce(announcement: Announcement | undefined): Steps<boolean>;
   /** Sets this node's promotion score. */
   setScore(score: number | undefined): Steps<boolean>;
   report(state: string | undefined): Steps<boolean>;
-  /** Whether an operator has forced this node's promotion. */
-  isForced(): Steps<boolean>;
-  clearForced(): Steps<boolean>;
-  /** Whether a node must obey this partition's record. In a split brain of two nodes, both sides can write one. */
-  isBound(node: string): Steps<boolean>;
 }
 
 /** Small values that last as long as the server's process. */

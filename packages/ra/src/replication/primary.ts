@@ -1,6 +1,7 @@
 /** The steps of a primary: it maintains the record of its standbys, and the gate that makes writes depend on them. */
+import { nodesWith } from './copy-record.ts';
 import { type Member, scores, type Server, standbysInSync, type Steps, type View, wordsOf } from './member.ts';
-import { formatRecord, nextRecord, type ReplicationRecord } from './record.ts';
+import { nextRecord, type ReplicationRecord, storedFormOf } from './record.ts';
 import {
   type Gate,
   isBoundExceeded,
@@ -14,6 +15,7 @@ import {
   union,
   type Voting,
 } from './standbys.ts';
+import { boundAmong, replaceRecord } from './stored-record.ts';
 
 const handoverPollMs = 10;
 
@@ -60,11 +62,12 @@ export function* applyGate(member: Member, gate: Gate, awaited: readonly string[
  * if the record seems to be right, and differs from it.
  */
 function* writeRecord(
-  { self, driver, cluster, marks, now }: Member,
+  member: Member,
   server: Pick<Server, 'lineage' | 'offset'>,
-  record: ReplicationRecord,
+  view: View,
   { inSync, voters }: Voting['recorded'],
 ): Steps<ReplicationRecord | undefined> {
+  const [{ self, driver, marks, now }, { record }] = [member, view];
   if (driver.guarantee === 'synchronous' && inSync.some((node) => !voters.includes(node)))
     throw new Error(`a standby that is in sync is not a voter: ${inSync.join()}`);
   const next = nextRecord(record, server, { members: [self, ...inSync], voters }, marks.has('forced'));
@@ -74,7 +77,9 @@ function* writeRecord(
   const isNewTerm = next.term !== record.term;
   if (!isNewTerm) yield* driver.checkpoint(true);
   marks.set('unconfirmed', '');
-  if (!(yield* cluster.writeRecord(`${formatRecord(next)}${isRepeated ? ` repeated=${now()}` : ''}`))) return undefined;
+  const { copies, details } = storedFormOf(next);
+  const repeated = isRepeated && { repeated: String(now()) };
+  if (!(yield* replaceRecord(member, view, { copies, details: { ...details, ...repeated } }))) return undefined;
   marks.delete('unconfirmed');
   if (isNewTerm) yield* driver.checkpoint(true);
   return next;
@@ -155,19 +160,20 @@ export interface PrimaryState {
 /** A promotion shows that no other server is promoted, so writes need not depend on the former members. */
 export function* tendPrimary(member: Member, server: Server, view: View, isPromotion = false): Steps<PrimaryState> {
   const { self, driver, cluster, maxLagMs } = member;
-  const leaving = seenWithin(timesOf(member, 'leaving'), member.now(), maxLagMs);
+  // Writes stop depending on a standby before its data is replaced.
+  const rejoining = nodesWith(view.stored.requests, 'rejoin');
+  for (const node of rejoining) member.marks.delete(`in-sync.${node}`);
+  const leaving = union(seenWithin(timesOf(member, 'leaving'), member.now(), maxLagMs), rejoining);
   const standbys = survey(member, server, view, leaving);
   const { current } = standbys;
   const voting = driver.guarantee === 'synchronous' ? votingOf(member, server, view, current, leaving) : undefined;
   if (view.record.history[0] === server.lineage) yield* driver.checkpoint(false);
   const chosen = voting ? synchronousStandbys(voting) : { inSync: current, voters: [] };
-  const record = yield* writeRecord(member, server, view.record, chosen);
+  const record = yield* writeRecord(member, server, view, chosen);
 
   const former = isPromotion ? [] : view.record.members.filter((node) => node !== self);
-  const excluded: string[] = [];
-  for (const node of union(awaitedBy(member), former))
-    if (record?.members.includes(node) === false && !current.includes(node) && (yield* cluster.isBound(node)))
-      excluded.push(node);
+  const isDropped = (node: string): boolean => record?.members.includes(node) === false && !current.includes(node);
+  const excluded = yield* boundAmong(member, union(awaitedBy(member), former).filter(isDropped));
   const awaited = nextAwaited(standbys, awaitedBy(member), former, excluded);
   const isRefusing = record === undefined && isBoundExceeded(view.record, standbys);
   const gate = voting
@@ -191,11 +197,12 @@ export function* tendUnreadablePrimary(member: Member, view: View): Steps {
     if (members.includes(node)) member.marks.set(`in-sync.${node}`, String(member.now()));
   const current = seenWithin(timesOf(member, 'in-sync'), member.now(), member.maxLagMs);
   const inSync = members.slice(1).filter((node) => current.includes(node));
-  yield* writeRecord(member, { lineage, offset: floor }, view.record, { inSync, voters });
+  yield* writeRecord(member, { lineage, offset: floor }, view, { inSync, voters });
 }
 
 /** Holds back writes until the standbys have everything. One that has not within the maximum lag is no longer in sync. */
-export function* handOver(member: Member, { record }: View, spareMs: number): Steps {
+export function* handOver(member: Member, view: View, spareMs: number): Steps {
+  const { record } = view;
   const { driver, maxLagMs, now } = member;
   yield* driver.pauseWrites(maxLagMs + spareMs);
   for (const end = now() + maxLagMs; ; yield* member.sleep(handoverPollMs)) {
@@ -207,7 +214,7 @@ export function* handOver(member: Member, { record }: View, spareMs: number): St
       if (offset >= server.offset || ((yield* driver.offsetOf(node)) ?? -1) >= server.offset) complete.push(node);
     if (complete.length < streaming.length && now() < end) continue;
     yield* driver.checkpoint(false);
-    if ((yield* writeRecord(member, server, record, { inSync: union(complete), voters: record.voters })) === undefined)
+    if ((yield* writeRecord(member, server, view, { inSync: union(complete), voters: record.voters })) === undefined)
       throw new Error('cannot record the replicas that are in sync');
     return;
   }

@@ -1,4 +1,5 @@
 /** What the servers of a replicated database share through the cluster: the primary's record, and each server's position. */
+import { type CopyRecord, currentCopies, statesOf } from './copy-record.ts';
 
 /**
  * `synchronous`: a write is acknowledged once any one voter has received it. `asynchronous`: it is acknowledged immediately, but only
@@ -22,9 +23,6 @@ export interface ReplicationRecord {
   readonly forced: number;
 }
 
-/** The cluster property that stores the record of a resource. */
-export const recordProperty = (resource: string): string => `systole_${resource}_REPL_INFO`;
-
 /** A later term beats any offset of an earlier one. */
 export interface Position {
   readonly term: number;
@@ -42,22 +40,36 @@ export type Announcement = Position | 'primary' | 'loading';
 /** Data from before this many terms counts as older than any other. */
 const termsMax = 8;
 
-/** Any other text is the record before the first promotion. */
-export function parseRecord(text: string): ReplicationRecord {
-  const field = (name: string): string => new RegExp(`(?:^| )${name}=(\\S*)`, 'u').exec(text)?.[1] ?? '';
-  const list = (name: string): readonly string[] => field(name).match(/[^,]+/gu) ?? [];
+export function replicationRecordOf(stored: CopyRecord): ReplicationRecord {
+  const { term, offset, voters = '', ids = '', forced } = stored.details;
   return {
-    term: Number(field('term')) || 0,
-    floor: Number(field('offset')) || 0,
-    members: list('in-sync'),
-    voters: list('voters'),
-    history: list('ids'),
-    forced: Number(field('forced')) || 0,
+    term: Number(term ?? 0),
+    floor: Number(offset ?? 0),
+    members: currentCopies(stored),
+    voters: voters.match(/[^,]+/gu) ?? [],
+    history: ids.match(/[^,]+/gu) ?? [],
+    forced: Number(forced ?? 0),
   };
 }
 
-export const formatRecord = ({ term, floor, members, voters, history, forced }: ReplicationRecord): string =>
-  `term=${term} offset=${floor} in-sync=${members.join()} ids=${history.join()}${voters.length > 0 ? ` voters=${voters.join()}` : ''}${forced > 0 ? ` forced=${forced}` : ''}`;
+/** The primary's part of the stored record. The requests belong to the operator. */
+export const storedFormOf = ({
+  term,
+  floor,
+  members,
+  voters,
+  history,
+  forced,
+}: ReplicationRecord): Pick<CopyRecord, 'copies' | 'details'> => ({
+  copies: statesOf(members),
+  details: {
+    term: String(term),
+    offset: String(floor),
+    ids: history.join(),
+    ...(voters.length > 0 && { voters: voters.join() }),
+    ...(forced > 0 && { forced: String(forced) }),
+  },
+});
 
 /** 0 for data that no recent primary has written. */
 export function termOf({ term, history }: ReplicationRecord, lineage: string): number {

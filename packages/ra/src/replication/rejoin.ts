@@ -33,3 +33,7 @@ export function planRejoin(
   // The guarantee does not cover a former primary's last writes, so they must not delay the return of redundancy.
   return { keep: term === 0 || (guarantee === 'synchronous' && mayBeSoleCopy) ? 'dataset' : 'writes', rebuild: true };
 }
+
+/** An operator's request replaces even data that seems intact. It is kept whole, because the doubt may concern any of it. */
+export const planRequestedRejoin = (hasPrimaryResponded: boolean): Rejoin | undefined =>
+  hasPrimaryResponded ? { keep: 'dataset', rebuild: true } : undefined;

@@ -14,7 +14,8 @@ import {
   wordsOf,
 } from './member.ts';
 import { type Announcement, formatAnnouncement } from './record.ts';
-import { planRejoin } from './rejoin.ts';
+import { planRejoin, planRequestedRejoin } from './rejoin.ts';
+import { endRequest, isRequested } from './stored-record.ts';
 
 /** A new link is usually established within this time, so that the same operation can report it. */
 const linkWaitMs = 250;
@@ -82,7 +83,7 @@ export function* enterElection(member: Member, server: Server, earlier: View): S
   const view = yield* announcePosition(member, server, earlier);
   if (!marks.has('applying')) return view;
   const isCandidate = view.record.members.includes(self) || objectionTo(electionOf(member, view), self) === undefined;
-  if (!isCandidate && !(yield* cluster.isForced())) return view;
+  if (!isCandidate && !isRequested(member, view, 'promote')) return view;
   yield* driver.detach();
   return yield* announcePosition(member, yield* driver.observe(), yield* cluster.read());
 }
@@ -95,7 +96,7 @@ export function objectionIn(member: Member, view: View, isForced: boolean): Obje
 }
 
 function describe(member: Member, view: View, { text, awaits, newer }: Objection): string {
-  const override = `systole node attribute ${member.self} set ${member.resource}-data-status FORCED`;
+  const override = `systole service promote ${member.resource} ${member.self}`;
   if (awaits === 'election') return `catching-up: ${text}`;
   if (awaits === 'servers')
     return `catching-up: ${text}. If fewer nodes run the database, set clone-max. To use this server's data, run: ${override}`;
@@ -108,15 +109,10 @@ function describe(member: Member, view: View, { text, awaits, newer }: Objection
 
 /** The score comes first, because a command that sees the report may move the primary immediately. */
 export function* vote(member: Member, view: View): Steps {
-  const isForced = yield* member.cluster.isForced();
+  const isForced = isRequested(member, view, 'promote');
   const objection = objectionIn(member, view, isForced);
   yield* member.cluster.setScore(objection ? scores.never : isForced ? scores.primary : scores.standby);
   yield* report(member, view, objection ? describe(member, view, objection) : 'in-sync');
-}
-
-/** An operator's decision applies to one promotion. */
-export function* endForcedPromotion({ cluster }: Member): Steps {
-  if (yield* cluster.isForced()) yield* cluster.clearForced();
 }
 
 function* leaveElection({ self, cluster }: Member, view: View): Steps {
@@ -124,13 +120,23 @@ function* leaveElection({ self, cluster }: Member, view: View): Steps {
     throw new Error('cannot withdraw the replication position');
 }
 
+/** An operator has asked for a new copy, and the primary no longer depends on this server. A strict one may never release it. */
+const mayRejoin = (member: Member, view: View): boolean =>
+  isRequested(member, view, 'rejoin') &&
+  (member.isStrict || ![...view.record.members, ...view.record.voters].includes(member.self));
+
 /** Begins to replicate, unless that would destroy what may be the only copy of some data. Returns the report in that case. */
 function* rejoin(member: Member, view: View, primary: string): Steps<string | undefined> {
   const { self, driver, marks } = member;
   const provenance = provenanceOf(member, view);
   const { relation, offset, cause, mayBeSoleCopy = false } = yield* driver.compare(primary, provenance);
   const { term } = yield* driver.position(provenance);
-  const plan = planRejoin(driver.guarantee, relation, term, mayBeSoleCopy || term < view.record.forced);
+  const isAsked = mayRejoin(member, view);
+  // Only a primary that responds has an offset, or is known to contain this data.
+  const hasResponded = relation !== 'unknown' || offset > 0;
+  const plan = isAsked
+    ? planRequestedRejoin(hasResponded)
+    : planRejoin(driver.guarantee, relation, term, mayBeSoleCopy || term < view.record.forced);
   if (plan === undefined)
     return cause ? `broken: ${cause}` : `catching-up: waiting for ${primary} to accept this replica`;
   if (plan.keep !== undefined && !marks.has('kept')) {
@@ -148,8 +154,13 @@ function* rejoin(member: Member, view: View, primary: string): Steps<string | un
     for (const name of ['following', 'applying']) marks.delete(name);
     marks.set('target', `${view.record.term} ${offset}`);
   }
+  if (isAsked) {
+    marks.delete('synchronized');
+    if (driver.disownHistory) yield* driver.disownHistory();
+  }
   yield* driver.follow(primary, plan.rebuild);
   marks.set('following', String(member.now()));
+  if (isAsked) yield* endRequest(member, view, 'rejoin');
   return undefined;
 }
 
@@ -216,7 +227,7 @@ function isFollowing({ marks }: Member, server: Server, { record }: View, primar
 function* follow(member: Member, observed: Server, view: View, primary: string): Steps<Server> {
   const { self, driver, cluster, marks } = member;
   let server = observed;
-  if (isBusy(server) || isFollowing(member, server, view, primary)) {
+  if (isBusy(server) || (isFollowing(member, server, view, primary) && !mayRejoin(member, view))) {
     if (!cannotVote(member, server)) yield* leaveElection(member, view);
     else if (view.announcements.get(self) !== 'loading') yield* cluster.announce('loading');
   } else {
@@ -231,7 +242,7 @@ function* follow(member: Member, observed: Server, view: View, primary: string):
     }
     server = yield* awaitLink(member);
   }
-  yield* endForcedPromotion(member);
+  yield* endRequest(member, view, 'promote');
   noteLink(member, server);
   if (server.link !== 'down') {
     marks.delete('kept');
@@ -246,10 +257,10 @@ function* follow(member: Member, observed: Server, view: View, primary: string):
  * A primary's announcement disappears with its daemon, which may only be restarting. Its writes depend on the standbys, so they stay while
  * their links work. That is safe, because every promotion begins with an election.
  */
-function* outlivesAnnouncement(member: Member, server: Server, view: View): Steps<boolean> {
+function outlivesAnnouncement(member: Member, server: Server, view: View): boolean {
   const [primary] = view.record.members;
   if (primary === undefined || view.announcements.has(primary) || server.link !== 'up') return false;
-  return isFollowing(member, server, view, primary) && !(yield* member.cluster.isForced());
+  return isFollowing(member, server, view, primary) && !isRequested(member, view, 'promote');
 }
 
 /** Returns the latest observation. A server finishes loading its own data before it follows a primary. */
@@ -257,7 +268,7 @@ export function* tendStandby(member: Member, server: Server, view: View): Steps<
   const primary = otherPrimary(member, view);
   if (primary !== undefined && (!isBusy(server) || member.marks.has('following')))
     return yield* follow(member, server, view, primary);
-  if (yield* outlivesAnnouncement(member, server, view)) return server;
+  if (outlivesAnnouncement(member, server, view)) return server;
   yield* vote(member, yield* enterElection(member, server, view));
   return { ...server, link: 'down' };
 }

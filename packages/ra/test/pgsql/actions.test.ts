@@ -411,13 +411,13 @@ describe('database directories', () => {
     machine.remove(`data/${path}`);
     machine.set(state);
     machine.perform('monitor');
-    const remedy = 'check its disk, then run "systole postgresql rejoin" on n1';
+    const remedy = 'check its disk, then run "systole service rejoin db n1"';
     expect(machine.report).toBe(`broken: it has lost the database files in ${machine.path(`data/${path}`)}; ${remedy}`);
     expect(machine.attribute('n1', 'master-db')).toBe('none');
     expect(machine.settings).toContain("primary_conninfo = ''");
     machine.setAttribute('n1', 'db-data-status', 'DISCONNECT');
     expect(machine.act('follow').calls).not.toMatch(/pg_basebackup|pg_rewind/u);
-    expect(machine.report).toContain('run "systole postgresql rejoin" on n1');
+    expect(machine.report).toContain('run "systole service rejoin db n1"');
     machine.setAttribute('n1', 'db-data-status', 'REJOIN');
     machine.set({ refusal: '', database_oids: '5' });
     machine.perform('follow').setAttribute('n1', 'db-data-status', sync);
@@ -432,7 +432,7 @@ describe('database directories', () => {
   });
 
   test.for([
-    ['none', /^broken: it has lost the file .*base\/5\/16390 .*postgresql rejoin/u],
+    ['none', /^broken: it has lost the file .*base\/5\/16390 .*service rejoin/u],
     ['base/5/1', /^broken/u],
     ['base/5/1 base/5/16390', /^in-sync$/u],
     ['base/5/1 ...', /^in-sync$/u],
@@ -454,7 +454,7 @@ describe('database directories', () => {
     machine.write(table, 'rows');
     machine.remove('data/base/16400');
     machine.perform('monitor', 'follow', 'monitor');
-    expect(machine.report).toMatch(/^broken: it has lost the database files in .*16400;.*postgresql rejoin/u);
+    expect(machine.report).toMatch(/^broken: it has lost the database files in .*16400;.*service rejoin/u);
     expect(machine.attribute('n1', 'master-db')).toBe('1');
     expect(machine.settings).not.toContain("primary_conninfo = ''");
     expect(machine.perform('stop', 'start').attribute('n1', 'master-db')).toBe('1');
@@ -487,7 +487,7 @@ describe('database directories', () => {
     machine.remove('data/base');
     machine.set({ start_error: 'could not open directory "base"' });
     expect(machine.perform('start').act('follow').calls).not.toMatch(/pg_ctl|pg_basebackup/u);
-    expect(machine.report).toMatch(/^broken: it has lost the database files.*postgresql rejoin/u);
+    expect(machine.report).toMatch(/^broken: it has lost the database files.*service rejoin/u);
   });
 
   test('a directory that returns is not trusted, unless an operator forces the promotion', () => {

@@ -40,11 +40,6 @@ describe('eligibility', () => {
     ': >data/global/pg_control': false,
   });
 
-  describeCondition('two-node mode is assumed', 'is_two_node_mode', {
-    [quorum('')]: true,
-    [quorum('Flags: Quorate')]: false,
-  });
-
   describeCondition('the data is trusted', 'check_record && ! has_flag replaced', {
     'set_flag replaced': true,
     [control('identifier=2')]: false,

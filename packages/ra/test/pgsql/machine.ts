@@ -20,7 +20,8 @@ const agent = [fs.readFileSync(join(import.meta.dirname, 'stand-ins.sh'), 'utf8'
       .replaceAll('/proc/', './proc/')
       .replaceAll('disk_dir=/var/lib/pgsql/systole-$name', 'disk_dir=$PWD/markers')
       .replaceAll('[ -S ', '[ -e ')
-      .replaceAll('corosync-quorumtool', 'corosync_quorumtool'),
+      .replaceAll('corosync-quorumtool', 'corosync_quorumtool')
+      .replaceAll('systole-copies', 'systole_copies'),
   )
   .join('\n');
 

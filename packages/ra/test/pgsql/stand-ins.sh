@@ -79,7 +79,26 @@ attrd_updater() {
 }
 
 crm_node() { . ./state && echo "$members"; }
-crm_mon() { . ./state && echo "<node name=\"n2\" pending=\"false\" unclean=\"$peer_unclean\"/><node name=\"n3\" pending=\"false\" unclean=\"false\"/>"; }
+
+# The statuses are files like the attributes.
+systole_copies() {
+	. ./state
+	[ "$cluster" != silent ] || return
+	case $1 in
+	confirm) called confirm "$2" || return ;;
+	set-status)
+		case $(crm_attribute -N "$3" -l forever -n "$2-data-status" -G) in "$4" | "$5") ;; *) return 103 ;; esac
+		crm_attribute -N "$3" -l forever -n "$2-data-status" -v "$5" || return
+		;;
+	esac
+	for one in n1 n2 n3; do
+		[ "$one" != "$removed_node" ] || continue
+		read -r stored 2>/dev/null <"attributes/$one.$2-data-status" || stored=none
+		printf '%s ' "$one=$stored"
+	done
+	if [ "$peer_unclean" = true ]; then printf '\nunbound n2\n'; else printf '\nunbound\n'; fi
+}
+
 corosync_quorumtool() { echo 'Flags: 2Node Quorate'; }
 
 # add_process PID TITLE
@@ -195,6 +214,7 @@ psql() {
 		echo "t ${names:--} 0/1000400 f $slots f $(echo "n2 $stream t" | tr ' ' ,) $(echo "n3 $third_stream t" | tr ' ' ,)"
 		;;
 	*is_full*) echo t ;;
+	*pg_last_xact_replay_timestamp*) echo '2025-06-01 00:00:00+00 (WAL position 0/1000400)' ;;
 	*pg_last_wal_receive_lsn*) echo "$replay f f $sent_here" ;;
 	*RecoveryRetrieveRetryInterval*) echo "$wal_end_here" ;;
 	*string_agg\(current_setting*) echo 10:10 10:10 10:10 10:10 10:10 ;;

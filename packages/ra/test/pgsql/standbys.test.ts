@@ -141,7 +141,11 @@ describe('a promotion', () => {
       'a node is lost during its exclusion',
       'is_node_bound() { [ ! -e lost ]; }; report_replication() { : >lost; }; exclude_others',
     ],
-    ['one status cannot be read', 'attribute() { [ $1 != n3 ] && echo DISCONNECT; }; exclude_others'],
+    ['the statuses cannot be read', 'systole_copies() { false; }; exclude_others'],
+    [
+      'an operator changes a status after it was read',
+      'are_bound() { echo FORCED >attributes/n3.db-data-status; }; exclude_others',
+    ],
   ] as const)('waits if %s', ([, script]) => {
     expect(trio(sync, 'DISCONNECT', 'LATEST').evaluate(`${script} || echo waits`)).toBe('waits');
   });

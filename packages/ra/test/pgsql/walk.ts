@@ -21,9 +21,10 @@ set_flag() { mark "$1"; waits_for=$2; }
 read_awaited() { awaited=; [ "$sync" != yes ] || awaited=\${waits_for:-$others}; }
 clear_flag() { unmark "$@"; }
 read_statuses() { own_status=$own peer_status=$other watched=$others statuses=" n2=$other n3=$third"; read_awaited; [ "$cluster" != silent ]; }
-crm_attribute() {
+crm_attribute() { [ "$cluster" != read-only ]; }
+copies() {
   [ "$cluster" != read-only ] || return
-  case $2,$6 in n2,*-data-status) other=$8; effect "peer=$8" ;; n3,*-data-status) third=$8; effect "third=$8" ;; esac
+  case $1,$2 in set-status,n2) other=$4; effect "peer=$4" ;; set-status,n3) third=$4; effect "third=$4" ;; esac
 }
 wait_until() { shift; "$@"; }
 is_listed() { case " $2 " in *" $1 "*) ;; *) return 1 ;; esac; }

@@ -1,7 +1,8 @@
 /** Examples of the replication core's decisions. */
 import { expect, test } from 'vitest';
 import { objectionTo, objectionWithoutPrimary } from '../../src/replication/election.ts';
-import { type Guarantee, parseAnnouncement, parseRecord } from '../../src/replication/record.ts';
+import { type Guarantee, parseAnnouncement } from '../../src/replication/record.ts';
+import { parseRecord } from '../../contract/record-text.ts';
 import { redisPosition, redisRelation } from '../../src/replication/redis-position.ts';
 import { planRejoin } from '../../src/replication/rejoin.ts';
 

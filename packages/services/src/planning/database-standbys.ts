@@ -21,9 +21,10 @@ export function needWorkingStandbys(planner: Planner, database: Database, nodes:
 
 /** @throws SystoleError `refused` if a setting keeps the cluster from managing the servers on these nodes. */
 export function needManagedOn(
-  { status, cib: { configuration } }: Planner,
+  { status, cib: { configuration } }: Pick<Planner, 'status' | 'cib'>,
   name: string,
   nodes: readonly string[],
+  { mayBeStopped = false } = {},
 ): void {
   const exists = configuration.resources.some(({ id }) => id === name);
   const { main, top } = exists ? layoutOf(configuration, serviceNamed(configuration, name)) : {};
@@ -36,7 +37,11 @@ export function needManagedOn(
         [maintenance, `${node} is in maintenance mode`, sh`systole node ready ${node}`] as const,
       ]),
     [status.modes?.includes('maintenance'), 'the cluster is in maintenance mode', 'systole maintenance off'],
-    [meta('target-role').toLowerCase() === 'stopped', `${name} is stopped`, sh`systole service start ${name}`],
+    [
+      !mayBeStopped && meta('target-role').toLowerCase() === 'stopped',
+      `${name} is stopped`,
+      sh`systole service start ${name}`,
+    ],
     [parseBoolean(meta('is-managed')) === false, `${name} is unmanaged`, sh`systole resource manage ${name}`],
     [parseBoolean(meta('maintenance')), `${name} is in maintenance mode`, sh`systole resource maintenance ${name} off`],
   ] as const;

@@ -1,5 +1,5 @@
 /** The steps that only PostgreSQL has: the handover of its servers, the conversion of a pair, and the switch to TLS. */
-import type { Change } from '@systole/cib';
+import { type Change, type Cib, recordInConfiguration, withCopyRecord } from '@systole/cib';
 import { withValue } from '@systole/language/model/values';
 import { applying, editing, type Step } from '@systole/procedures/driven-steps';
 import type { PairMember, PrimarySetup, ServerSetup, StandbySetup, Task } from '@systole/procedures/task';
@@ -37,9 +37,13 @@ export const standbyHandover = (node: string, input: StandbySetup): Handover => 
   needsRejoin: input.isReplaced === true,
 });
 
+/** With `rep_mode`, `ocf:heartbeat:pgsql` has recorded the current copies in node attributes. */
+const withInheritedRecord = (cib: Cib, resource: string): Cib =>
+  withCopyRecord(cib, resource, recordInConfiguration(cib.configuration, resource));
+
 export const conversionSteps = ({ primary, change, ...input }: PairConversion): readonly Step[] => [
   { text: 'allowing pg_rewind', node: primary, task: { name: 'postgresql-allow-rewind', input } },
-  { text: 'enabling automatic rejoin', edit: applying(change) },
+  { text: 'enabling automatic rejoin', edit: (cib) => withInheritedRecord(applying(change)(cib), input.resource) },
 ];
 
 /** The agents reload their servers. `pg_hba.conf` is changed last, when all are known to accept TLS. */

@@ -61,6 +61,7 @@ import { refusedStopsKeepServing } from './resources/s125-refused-stops.ts';
 import { clientsAreServed } from './resources/s75-clients.ts';
 import { restartsRoll } from './resources/s85-rolling-restarts.ts';
 import { boundedLoss } from './resources/s140-databases.ts';
+import { recordsDescend } from './resources/s141-current-copies.ts';
 import { jobsRunOnce } from './resources/s165-jobs.ts';
 import { volumeLaws } from './resources/s88-volumes.ts';
 import { clientProbeLaws } from './resources/s95-client-probes.ts';
@@ -161,7 +162,7 @@ const lawsFor = (settings: ClusterSettings, engine: Engine): readonly Law[] => [
     ? [acceptsNewestTerm(), stopsWhenOrdered(), sparesReachable(), staysOnItsNode()]
     : []),
   ...(settings.volume === undefined ? [] : volumeLaws(settings.strictVolume === true)),
-  ...(settings.database === undefined ? [] : [boundedLoss(settings.database)]),
+  ...(settings.database === undefined ? [] : [boundedLoss(settings.database), recordsDescend()]),
   ...(settings.job === undefined ? [] : [jobsRunOnce(settings.job)]),
   ...(settings.locks === true ? [locksAreShared()] : []),
 ];

@@ -29,7 +29,7 @@ function faultFor(seed: number, nodes: number, key: string): Fault {
     ...(['power', 'power', 'partition', 'crash', 'pause', 'leave', 'leave'] as const).map((kind) =>
       nodeFault(kind, node, forMs),
     ),
-    ...(['killed', 'killed', 'frozen', 'disconnected', 'lagging'] as const).map(
+    ...(['killed', 'killed', 'frozen', 'disconnected', 'lagging', 'rejoined'] as const).map(
       (what) => ({ kind: 'database', what, node, forMs }) as const,
     ),
     { kind: 'powerAll', forMs },

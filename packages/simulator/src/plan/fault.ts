@@ -213,10 +213,10 @@ export const operatorFault = (command: OperatorCommand): Fault => ({ kind: 'oper
 export const nodeFault = (kind: Exclude<AimedFault['action'], 'move'>, node: number, forMs: number): Fault =>
   kind === 'partition' ? { kind, side: [node], forMs } : { kind, node, forMs };
 
-/** The database server of a node exits, stops responding, cannot reach the other servers, or receives no writes although it responds. */
+/** The database server of a node exits, stops responding, cannot reach the other servers, or receives no writes although it responds. Or an operator requests a new copy for it. */
 export interface DatabaseFault {
   readonly kind: 'database';
-  readonly what: 'killed' | 'frozen' | 'disconnected' | 'lagging';
+  readonly what: 'killed' | 'frozen' | 'disconnected' | 'lagging' | 'rejoined';
   readonly node: number;
   readonly forMs: number;
 }

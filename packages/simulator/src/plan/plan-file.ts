@@ -216,7 +216,7 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
     forMs: ms,
   }),
   replication: Type.Object({ resource: id, nodes, keepsScore: Type.Boolean(), forMs: ms }),
-  database: Type.Object({ what: oneOf('killed', 'frozen', 'disconnected', 'lagging'), node, forMs: ms }),
+  database: Type.Object({ what: oneOf('killed', 'frozen', 'disconnected', 'lagging', 'rejoined'), node, forMs: ms }),
   volumeLink: Type.Object({ forMs: ms }),
   volumeDisk: Type.Object({ node, forMs: ms }),
   volumeDiskHang: Type.Object({ node, forMs: ms }),

@@ -81,6 +81,8 @@ function describeEvent(event: WorldEvent, world: DescribedWorld): string | undef
       return `  run ${event.run} of the job: ${event.result} (${event.why})`;
     case 'writesLost':
       return `  the database has lost the writes of ${event.lostMs} ms`;
+    case 'copiesReplaced':
+      return `  ${event.isBinding ? 'recorded' : 'recording'} the copies: ${event.record}`;
     case 'writesResumed':
       return `  the database has acknowledged no write for ${event.pausedMs} ms`;
     case 'drbd':

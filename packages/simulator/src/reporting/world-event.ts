@@ -99,6 +99,14 @@ export type WorldEvent =
     }
   /** A database has acknowledged a write, although it lacks earlier ones that took its client this long. */
   | { readonly type: 'writesLost'; readonly machine: number; readonly lostMs: number }
+  /** A replacement of the record of current copies was sent. It `isBinding` once it is acknowledged, and no node is unbound. */
+  | {
+      readonly type: 'copiesReplaced';
+      readonly machine: number;
+      readonly expected: string;
+      readonly record: string;
+      readonly isBinding: boolean;
+    }
   /** A database has acknowledged a write, after none for this long. */
   | { readonly type: 'writesResumed'; readonly machine: number; readonly pausedMs: number }
   /** A volume's copy is reported as in sync. It `has` all writes up to that number, and `had` these before its last rollback. */

@@ -1,6 +1,7 @@
 /** The format of `systole backup`: gzip-compressed JSON, whose checksum detects damage. */
 import { isAbsolute, normalize } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
+import type { CopyRecord } from '@systole/cib';
 import { migrateBackup } from '@systole/cib/migrations';
 import { SystoleError } from '@systole/kernel';
 
@@ -37,6 +38,8 @@ export interface Backup {
   readonly cibVersion: string;
   /** The CIB without its status, as XML. */
   readonly configuration: string;
+  /** The records of current copies, by primitive. */
+  readonly copies?: Readonly<Record<string, CopyRecord>>;
   /** The node's configuration file, and the directory that it was in. */
   readonly settings: string;
   readonly directory: string;
@@ -85,13 +88,16 @@ const isText = (value: unknown): value is string => typeof value === 'string';
 function isBackup(value: object): value is Backup {
   const fields = value as Partial<Record<keyof Backup, unknown>>;
   const { cluster, node, nodes, createdAt, cibVersion, configuration, settings, directory } = fields;
-  const { files, directories, settingsOwnership, versions = [] } = fields;
+  const { files, directories, settingsOwnership, copies = {}, versions = [] } = fields;
   return (
     [cluster, node, createdAt, cibVersion, configuration, settings, directory].every(isText) &&
     Array.isArray(nodes) &&
     nodes.every(isText) &&
     Array.isArray(files) &&
     files.every((file) => isEntry(file) && isText((file as Partial<ArchivedFile>).content)) &&
+    typeof copies === 'object' &&
+    copies !== null &&
+    Object.values(copies).every((one: Partial<CopyRecord> | null) => typeof one?.copies === 'object') &&
     Array.isArray(versions) &&
     versions.every(isText) &&
     Array.isArray(directories) &&

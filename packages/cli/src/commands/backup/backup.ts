@@ -1,7 +1,7 @@
 /** `systole backup`: saves the cluster configuration, and this node's settings, keys and secrets. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import { emptyCib, exportCib } from '@systole/cib';
+import { copyRecordsOf, emptyCib, exportCib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { replaceFile } from '@systole/linux/system/replace-file';
 import { isSharedStatePath } from '@systole/machine/databases/shared-state';
@@ -132,6 +132,7 @@ export async function backup(context: Context, [file = '']: readonly string[]): 
       createdAt,
       cibVersion,
       configuration,
+      copies: copyRecordsOf(cib),
       settings,
       directory,
       files: [...files, ...databases],

@@ -7,6 +7,7 @@ import { hostname, networkInterfaces } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { restoredNote } from '@systole/api';
 import { allPrimitives, type Cib, isEqual, type Json } from '@systole/cib';
+import { migrateCopies } from '@systole/cib/migrations';
 import { renderPlan } from '@systole/diagnostics/decision/plan';
 import { SystoleError } from '@systole/kernel';
 import { parse } from 'yaml';
@@ -27,6 +28,7 @@ import { type ArchivedEntry, type Backup, type Ownership, unpackBackup } from '.
 import { misplacedError, misplacedServices, withStopped } from './misplaced-data.ts';
 import { refuseBesideOldCluster } from './old-cluster.ts';
 import { restoreOwnership } from './ownership.ts';
+import { withRestoredCopies } from './restored-copies.ts';
 import { restoredSettings } from './restored-settings.ts';
 import { testClusterName, testConfiguration, testKey, testSettings } from './test-cluster.ts';
 import { restoreVersions } from './versions.ts';
@@ -206,7 +208,8 @@ async function restoreConfiguration(
   const nodes = cib.configuration.nodes.filter(({ name, type }) => type === 'remote' || isKnown(name));
   for (const { name } of cib.configuration.nodes.filter((one) => !nodes.includes(one)))
     context.remark(`warning: ${name} is in the backup, but is not a node now; to add it: systole cluster add ${name}`);
-  const given = { ...cib, configuration: { ...cib.configuration, nodes } };
+  const { configuration, copies } = migrateCopies({ ...cib.configuration, nodes }, backup.copies);
+  const given = { ...cib, configuration };
   // On a terminal, the operator confirms the plan below.
   const mayPrune = prune || (context.terminal.isInteractive && !isForced);
   const merged = await configurationAfter(context, isRebuilt ? given : await withLiveProtections(context, given), {
@@ -214,7 +217,8 @@ async function restoreConfiguration(
   });
   if (merged === undefined) return;
   const misplaced = isTest ? [] : await misplacedServices(context, status, merged.cib.configuration);
-  const after = { ...merged, cib: { ...merged.cib, configuration: withStopped(merged.cib.configuration, misplaced) } };
+  const stopped = { ...merged.cib, configuration: withStopped(merged.cib.configuration, misplaced) };
+  const after = { ...merged, cib: withRestoredCopies(merged.live, stopped, copies) };
   const isSame = isEqual(after.live.configuration as unknown as Json, after.cib.configuration as unknown as Json);
   if (!isSame && !isDryRun && after.live.configuration.resources.length > 0) {
     const plan = renderPlan(after.live, after.cib, present());

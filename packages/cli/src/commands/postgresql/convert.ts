@@ -1,5 +1,5 @@
 /** `systole postgresql setup` for a pair with the parameter `rep_mode`: enables automatic rejoin, which makes it a database service. */
-import { copyRecordOf, diff } from '@systole/cib';
+import { diff, recordInConfiguration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { refused } from '@systole/procedures/run';
@@ -27,7 +27,10 @@ async function convert(context: Context, pair: Pair): Promise<void> {
   const [cib, status] = await Promise.all([liveCib(context), context.client.status()]);
   const [{ clone }, { resource, parameters, peer }] = [pair, memberOf(pair)];
   const primary = primaryOf(status, resource);
-  if (primary === undefined || currentCopies(copyRecordOf(cib, resource)).every((node) => node === primary))
+  if (
+    primary === undefined ||
+    currentCopies(recordInConfiguration(cib.configuration, resource)).every((node) => node === primary)
+  )
     throw refused(`${clone} needs a primary and a synchronous standby first; see "systole status"`);
   const version = await execute(
     context,

@@ -1,6 +1,6 @@
 /** `systole service show`: the options of one service, its defaults and its manual edits. */
 import type { ServiceClients, ServiceData, VersionRow } from '@systole/api';
-import type { Configuration, ServiceParts } from '@systole/cib';
+import { copyRecordOf, describeCopies, type Configuration, type ServiceParts } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import { readOptions } from '@systole/services/definition/adoption';
 import { shownWords, withoutSecrets, wordsOf } from '@systole/services/definition/differences';
@@ -10,6 +10,7 @@ import { type Definition, flagOf, keysOf, mapOptions } from '@systole/services/d
 import { programKeys, programsOf } from '@systole/services/definition/programs';
 import { loadService } from '@systole/services/definition/stored';
 import { jobLines } from '@systole/services/jobs/describe';
+import { recordedDatabases } from '@systole/services/planning/database-recovery';
 import { serviceNamed } from '@systole/services/parts';
 import { declarationAdvice, isUnknown } from '@systole/services/state/service-data';
 import { clusterTimeZone } from '../../host/time-zone.ts';
@@ -85,6 +86,8 @@ export async function show(context: Context, name: string): Promise<void> {
   const jobs = report.jobs?.filter((one) => one.service === name) ?? [];
   const { data, clients, failover } = report.services?.find((one) => one.name === name) ?? {};
   const { directories = [], copies = [], sizeMib, port, encrypt = false, strict = false } = service.volume ?? {};
+  const database = recordedDatabases(configuration).find((one) => one.name === name);
+  const record = database && copyRecordOf({ configuration, status }, database.resource);
   const facts = {
     service: name,
     definition: withoutSecrets(current),
@@ -95,7 +98,7 @@ export async function show(context: Context, name: string): Promise<void> {
     }),
     resources: service.ids,
     ...(jobs.length > 0 && { jobs }),
-    ...defined({ storage: data, clients, versions, lastOutcome }),
+    ...defined({ storage: data, copies: record, clients, versions, lastOutcome }),
   };
   const rows = [
     ['service', name],
@@ -105,6 +108,7 @@ export async function show(context: Context, name: string): Promise<void> {
     ...edits.map((text) => ['manual edit', text]),
     ...versionRows(versions ?? []),
     ...storageRows(service, data),
+    ...(record === undefined ? [] : [['copies', describeCopies(record)]]),
     ...clientRows(clients),
     ...outcomeRows(lastOutcome),
     ...(failover === undefined

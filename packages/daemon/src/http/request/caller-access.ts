@@ -91,7 +91,7 @@ export class CallerAccess {
     );
     const isMasked = procedures.length > 0 && !this.writesAll;
     const readable = readableCib(cib, caller);
-    const { jobs: _jobs, ...status } = readable.status;
+    const { jobs: _jobs, copies: _copies, ...status } = readable.status;
     return withProcedures(
       withOutcomes(readsAll ? readable : { ...readable, status }, this.outcomes()),
       isMasked ? maskSecrets(procedures) : procedures,

@@ -11,6 +11,7 @@ import {
   type Procedure,
   proceduresIn,
 } from '@systole/cib';
+import { migrateCopies } from '@systole/cib/migrations';
 import { keptVersions } from '@systole/diagnostics/history/kept-versions';
 import { hasSameStatements, withoutCommand } from '@systole/diagnostics/history/revert';
 import { commandSpan } from '@systole/diagnostics/history/undo-candidates';
@@ -39,7 +40,8 @@ export function configurationToRestore(
   if (!earlier.ok) return fail({ code: 'notFound', message: earlier.error });
   const origins = replica.state.records.filter(({ version }) => version.epoch > epoch).map(originOf);
   try {
-    const wanted = isUndo ? earlier.value : protectedRestore(live, earlier.value, epoch).configuration;
+    const migrated = node.cib.status.copies === undefined ? earlier.value : migrateCopies(earlier.value).configuration;
+    const wanted = isUndo ? migrated : protectedRestore(live, migrated, epoch).configuration;
     return ok(withDataRecords(live, rolledBack(live, wanted, origins), earlierConfigurations(replica.state)));
   } catch (error) {
     if (error instanceof LanguageProblem) return fail({ code: 'refused', message: error.message });

@@ -21,6 +21,7 @@ import { CallerAccess } from '../request/caller-access.ts';
 import type { SomeHandlers } from '../request/dispatch.ts';
 import { invalid, refuse } from '../request/respond.ts';
 import { untilIdle } from '../request/until-idle.ts';
+import { accessCopies } from './copies.ts';
 import { CallCounter } from '../request/value-counters.ts';
 
 interface Asking {
@@ -100,6 +101,7 @@ async function answered(
     untilIdle: (timeoutMs, resource) => untilIdle(backend, timeoutMs, signal, resource),
     planningCib,
     plan: (job) => backend.answers.askTool(job),
+    ...(!access.isBound && { copies: (asked) => accessCopies(backend, request, asked) }),
     request,
   });
   const toolCall = { program: call.value.program, readsAll: !access.isBound, signal };

@@ -1,5 +1,5 @@
 /** The replication core's cluster, through a simulated daemon. A write is as slow and as uncertain as the cluster makes it. */
-import { type Cib, diff, replicationAttribute } from '@systole/cib';
+import { type Cib, type CopyRecord, copyRecordOf, replicationAttribute } from '@systole/cib';
 import { type Answer, nodeState, transientAttributes } from '@systole/crm';
 import type { NodeRequest } from '@systole/node';
 import type { Cluster, Steps } from '@systole/ra/replication/member';
@@ -7,9 +7,9 @@ import {
   type Announcement,
   formatAnnouncement,
   parseAnnouncement,
-  parseRecord,
-  type ReplicationRecord,
+  replicationRecordOf,
 } from '@systole/ra/replication/record';
+import { type CopiesFacts, readCopies, replacementOf } from '@systole/status/copies';
 import { databaseIds } from '../../plan/databases.ts';
 import { Unavailable } from './database-agent.ts';
 
@@ -20,20 +20,17 @@ export interface DaemonAccess {
   /** Undefined while the daemon is down. */
   readonly cib: () => Cib | undefined;
   readonly ask: (request: NodeRequest) => Steps<Answer>;
-  readonly isBound: (node: string) => boolean;
+  readonly replaced: (expected: CopyRecord, record: CopyRecord, isBinding: boolean) => void;
+  readonly facts: () => Omit<CopiesFacts, 'cib'>;
 }
 
-const setId = 'systole-replication';
 const positionAttribute = `${databaseIds.primitive}-position`;
 const reportAttribute = replicationAttribute(databaseIds.primitive);
-
-export const recordIn = ({ configuration }: Cib): ReplicationRecord =>
-  parseRecord(configuration.options.find(({ id }) => id === setId)?.pairs[0]?.value ?? '');
 
 const valueOf = (cib: Cib, node: string, name: string): string | undefined =>
   transientAttributes(nodeState(cib, node)).get(name);
 
-export function daemonCluster({ node, nodes, delay, cib, ask, isBound }: DaemonAccess): Cluster {
+export function daemonCluster({ node, nodes, delay, cib, ask, facts, replaced }: DaemonAccess): Cluster {
   function* current(): Steps<Cib | undefined> {
     yield* delay();
     return cib();
@@ -58,36 +55,25 @@ export function daemonCluster({ node, nodes, delay, cib, ask, isBound }: DaemonA
         if (announcement !== undefined) announcements.set(one, announcement);
         if (report !== undefined) reports.set(one, report);
       }
-      return { record: recordIn(second), announcements, reports };
+      const stored = copyRecordOf(second, databaseIds.primitive);
+      return { stored, record: replicationRecordOf(stored), announcements, reports };
     },
-    *writeRecord(value) {
+    *copies(replace) {
       const before = yield* current();
-      if (before === undefined) return false;
-      const name = `systole_${databaseIds.primitive}_REPL_INFO`;
-      const others = before.configuration.options.filter(({ id }) => id !== setId);
-      const options = [...others, { id: setId, pairs: [{ id: `${setId}-${name}`, name, value }] }];
-      const change = diff(before, { ...before, configuration: { ...before.configuration, options } });
-      return (yield* ask({
-        type: 'change',
-        change,
-        user: 'root',
-        isFromTool: true,
-        command: 'crm_attribute',
-        origin: { type: 'attribute', name },
-      })).ok;
+      if (before === undefined) return undefined;
+      const request = replace && replacementOf(before, databaseIds.primitive, replace, 'root');
+      if (replace && request) replaced(replace.expected, replace.record, false);
+      const answer = request && (yield* ask(request));
+      const after = cib();
+      if (after === undefined || (answer?.ok === false && answer.code !== 'conflict')) return undefined;
+      const copies = readCopies({ ...facts(), cib: after }, databaseIds.primitive);
+      if (replace === undefined) return copies;
+      if (answer?.ok !== true) return { ...copies, hasConflict: true };
+      if (copies.unbound.length === 0) replaced(replace.expected, replace.record, true);
+      return copies;
     },
     announce: (announcement) => set(positionAttribute, announcement && formatAnnouncement(announcement)),
     setScore: (score) => set(`master-${databaseIds.primitive}`, score?.toString().toUpperCase()),
     report: (state) => set(reportAttribute, state),
-    // The simulated operator never forces a promotion.
-    *isForced() {
-      yield* delay();
-      return false;
-    },
-    clearForced: () => set(`${databaseIds.primitive}-data-status`, undefined),
-    *isBound(other) {
-      yield* delay();
-      return isBound(other);
-    },
   };
 }

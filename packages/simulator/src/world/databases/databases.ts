@@ -1,24 +1,23 @@
 /** A replicated database: its servers, their agents, and a client that writes to whichever server accepts that. */
-import { type Cib, policyInput } from '@systole/cib';
+import { type Cib, type CopyRecord, copyRecordOf, currentCopies, withRejoin } from '@systole/cib';
 import type { StartProcess } from '@systole/kernel';
-import { readClusterState } from '@systole/pe';
 import { exitCode } from '@systole/ra';
-import type { Member } from '@systole/ra/replication/member';
+import type { Cluster, Member } from '@systole/ra/replication/member';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import { between } from '../../determinism/random-choices.ts';
-import { databaseMaxLagMs } from '../../plan/databases.ts';
+import { databaseIds, databaseMaxLagMs } from '../../plan/databases.ts';
 import type { DatabaseFault } from '../../plan/fault.ts';
 import { firstMachines } from '../../plan/machine-numbers.ts';
 import type { ClusterSettings } from '../../plan/settings.ts';
 import type { WorldEvent } from '../../reporting/world-event.ts';
 import type { Daemons } from '../daemons/daemons.ts';
-import { ask, type Procedure, runOn, sleep } from '../daemons/procedure.ts';
+import { ask, type Procedure, runOn, runProcedure, sleep } from '../daemons/procedure.ts';
 import type { Machine, Program } from '../machines/machine.ts';
 import type { MachineControl } from '../machines/machine-control.ts';
 import { machineName } from '../machines/machine-names.ts';
 import { definitionIn } from '../services/definitions.ts';
 import type { Definition, Services, ServiceState } from '../services/services.ts';
-import { daemonCluster, recordIn } from './daemon-cluster.ts';
+import { daemonCluster } from './daemon-cluster.ts';
 import { operate, Unavailable } from './database-agent.ts';
 import { redisModel } from './redis-model.ts';
 import {
@@ -66,6 +65,15 @@ const LINK_TIMEOUT_MS = 10_000;
 
 const begun: Readonly<Record<string, ServiceState>> = { promote: 'promoting', demote: 'demoting', stop: 'stopping' };
 
+const textOf = ({ copies, requests, details }: CopyRecord): string =>
+  [copies, requests, details]
+    .flatMap((part) =>
+      Object.entries(part)
+        .map((entry) => entry.join('='))
+        .toSorted(),
+    )
+    .join(' ');
+
 export class Databases {
   readonly #parts: DatabaseParts;
   readonly #model: ServerModel;
@@ -95,7 +103,15 @@ export class Databases {
     const site = this.#sites[node - 1];
     if (site === undefined) return;
     if (what === 'killed') this.#end(site, 'crashed');
+    else if (what === 'rejoined') runProcedure(this.#requestRejoin(site));
     else site.until[what] = this.#parts.events.now + forMs;
+  }
+
+  *#requestRejoin(site: Site): Procedure {
+    const cluster = this.#cluster(site);
+    const expected = (yield* cluster.copies())?.record;
+    if (expected !== undefined && expected.copies[site.server.node] !== 'primary')
+      yield* cluster.copies({ expected, record: withRejoin(expected, site.server.node) });
   }
 
   poweredOff(machine: number): void {
@@ -124,7 +140,9 @@ export class Databases {
 
   /** Describes what keeps the database from serving its client, with all standbys in sync. */
   missing(cib: Cib): string | undefined {
-    const { members } = recordIn(cib);
+    const record = copyRecordOf(cib, databaseIds.primitive);
+    if (Object.keys(record.requests).length > 0) return 'a request for a new copy is still open';
+    const members = currentCopies(record);
     const stale = this.#sites.find(({ server }) => !members.includes(server.node));
     if (stale !== undefined) return `the database on ${stale.server.node} is not recorded as in sync`;
     return this.#parts.events.now - this.#acknowledgedAt > 2 * TICK_MS
@@ -237,8 +255,32 @@ export class Databases {
     }
   }
 
-  #member(site: Site, { environment }: StartProcess): Member {
+  #cluster(site: Site): Cluster {
     const { events, daemons } = this.#parts;
+    return daemonCluster({
+      node: site.server.node,
+      nodes: this.#sites.map(({ server }) => server.node),
+      delay: () => this.#delay(),
+      cib: () => daemons.of(site.id)?.daemon.node?.cib,
+      ask: (request) => ask(events, daemons, site.id, request),
+      replaced: (expected, record, isBinding) =>
+        this.#parts.see({
+          type: 'copiesReplaced',
+          machine: site.id,
+          expected: textOf(expected),
+          record: textOf(record),
+          isBinding,
+        }),
+      facts: () => ({
+        isTwoNode: daemons.of(site.id)?.daemon.node?.isTwoNodeMode ?? true,
+        now: this.#parts.machines().get(site.id).wall(),
+        timeZone: 'UTC',
+      }),
+    });
+  }
+
+  #member(site: Site, { environment }: StartProcess): Member {
+    const { events } = this.#parts;
     const prefix = 'OCF_RESKEY_CRM_meta_';
     const meta = Object.entries(environment).filter(([name]) => name.startsWith(prefix));
     const peer = (node: string): ModelServer | undefined => {
@@ -252,29 +294,11 @@ export class Databases {
       isStrict: false,
       meta: Object.fromEntries(meta.map(([name, value]) => [name.slice(prefix.length), value])),
       driver: this.#model.driver(site.server, { ...this.#clock, command: () => this.#command(site), peer }),
-      cluster: daemonCluster({
-        node: site.server.node,
-        nodes: this.#sites.map(({ server }) => server.node),
-        delay: () => this.#delay(),
-        cib: () => daemons.of(site.id)?.daemon.node?.cib,
-        ask: (request) => ask(events, daemons, site.id, request),
-        isBound: (node) => this.#isBound(site.id, node),
-      }),
+      cluster: this.#cluster(site),
       marks: site.marks,
       now: () => events.now,
       sleep: (ms) => sleep(events, ms),
       log: () => undefined,
     };
-  }
-
-  #isBound(machine: number, node: string): boolean {
-    const { daemons, machines, settings } = this.#parts;
-    const cib = daemons.of(machine)?.cib;
-    if (cib === undefined) return false;
-    const present = { now: machines().get(machine).wall(), timeZone: 'UTC' };
-    return (
-      settings.quorum !== 'twoNode' ||
-      readClusterState(policyInput(cib, true), present).nodeByName.get(node)?.isUnclean === false
-    );
   }
 }

@@ -38,6 +38,9 @@ export interface Copies {
   readonly hasConflict?: true;
 }
 
+/** How often a writer tries after a conflict. Each conflict means that another change has succeeded, as when many databases fail over. */
+export const replaceAttemptsMax = 20;
+
 export const emptyCopyRecord: CopyRecord = { copies: {}, requests: {}, details: {} };
 
 /** The nodes that have this state or request, sorted. */
@@ -59,6 +62,13 @@ export const statesOf = (current: readonly string[]): CopyRecord['copies'] =>
 /** The node that an operator has chosen, or else the last primary. */
 export const lastPrimaryOf = ({ copies, requests }: CopyRecord): string | undefined =>
   nodesWith(requests, 'promote')[0] ?? nodesWith(copies, 'primary')[0];
+
+/** For example: `n1 primary, n2 outdated, rejoin requested for n2`. */
+export const describeCopies = ({ copies, requests }: CopyRecord): string =>
+  [
+    ...copyStates.flatMap((state) => nodesWith(copies, state).map((node) => `${node} ${state}`)),
+    ...Object.entries(requests).map(([node, request]) => `${request} requested for ${node}`),
+  ].join(', ') || 'none recorded';
 
 const without = <Value>(entries: Readonly<Record<string, Value>>, node: string): Readonly<Record<string, Value>> =>
   Object.fromEntries(Object.entries(entries).filter(([one]) => one !== node));

@@ -1,0 +1,30 @@
+/** S141: an acknowledged record of current copies is never lost or reverted, so each one descends from the one before. */
+import type { Law } from '../shared/law.ts';
+
+export function recordsDescend(): Law {
+  /** Each record, with those that were sent to replace it. Any of them may have taken effect. */
+  const successors = new Map<string, Set<string>>();
+  let acknowledged: string | undefined;
+
+  function leadsTo(from: string, to: string): boolean {
+    const reached = new Set([from]);
+    for (const record of reached) for (const next of successors.get(record) ?? []) reached.add(next);
+    return reached.has(to);
+  }
+
+  return {
+    id: 'S141',
+    statement: 'an acknowledged record of current copies is replaced only by a writer that has seen it, or a later one',
+    see: (event, world) => {
+      if (event.type !== 'copiesReplaced') return undefined;
+      const { expected, record, isBinding } = event;
+      successors.getOrInsert(expected, new Set()).add(record);
+      if (!isBinding) return undefined;
+      if (acknowledged === undefined || leadsTo(acknowledged, expected)) acknowledged = record;
+      // The acknowledgements of two writers can arrive in either order.
+      else if (!leadsTo(record, acknowledged))
+        return `${world.nameOf(event.machine)} has replaced ${expected}, although ${acknowledged} was acknowledged`;
+      return undefined;
+    },
+  };
+}
