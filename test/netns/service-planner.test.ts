@@ -58,6 +58,13 @@ test(
       stdout: 'Applied: shop (changed), mail (removed)\n',
       stderr: expect.stringContaining('shop: warning: n3 is offline, and will be checked when it returns'),
     });
+    // A missing program is reported when a failover depends on that node.
+    const listed = JSON.parse(await lab.systole('n1', '--json', 'service', 'list')) as {
+      service: string;
+      activeNode: string;
+    }[];
+    const isOnFirst = listed.some(({ service, activeNode }) => service === 'shop' && activeNode === 'n1');
+    await lab.systole('n1', '--force', 'resource', 'ban', 'shop', isOnFirst ? 'n2' : 'n1');
     lab.restartDaemon('n3');
     await lab.settled(['n1', 'n2', 'n3'], 90_000);
     await expect
