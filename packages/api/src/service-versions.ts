@@ -17,8 +17,6 @@ export interface FilesToPublish {
   readonly paths: readonly string[];
   /** The paths to read from this node. Everything else is taken from the current version. */
   readonly read: readonly string[];
-  /** The operator has named the paths in `read`. */
-  readonly isSelected?: boolean;
   /** The new version also replaces the local edits on other nodes. */
   readonly replacesEdits?: boolean;
   /** It also replaces the files that other nodes have in a new path, even if they are not a package's own. */
@@ -68,7 +66,6 @@ export const newVersionSchema = strictObject({
       paths: Type.Array(path, { minItems: 1, maxItems: 100 }),
       read: Type.Array(path, { maxItems: 100 }),
       replacesEdits: Type.Optional(Type.Boolean()),
-      isSelected: Type.Optional(Type.Boolean()),
       replacesExisting: Type.Optional(Type.Boolean()),
       restores: Type.Optional(Type.String({ minLength: 1, maxLength: 100 })),
       restoresFrom: Type.Optional(name),

@@ -57,7 +57,7 @@ async function needNoData(disk: FileTree, previous: FileTree, changes: Changes, 
       }`,
     );
   const published = paths.filter((path) => isCovered(path, previous.roots));
-  const doubtful = keepsData ? await possiblyWritten(disk, published, request, packagedRoots) : [];
+  const doubtful = keepsData ? await possiblyWritten(disk, published, read, packagedRoots) : [];
   if (doubtful.length > 0)
     throw new Error(
       `the service stores data, and may have written ${somePaths(doubtful)}. Name the files that you have edited: systole service publish SERVICE PATH …`,

@@ -2,7 +2,6 @@
 import { lstat, readdir, readFile, readlink, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { isOpenForWriting } from '@systole/linux/system/open-files';
-import type { NewFiles } from '@systole/procedures/task';
 import { type FileTree, isCovered } from '@systole/services/versions/file-tree';
 import { allProcesses, ifPresent } from '../survey/local-state.ts';
 
@@ -40,18 +39,21 @@ export function looksLikeDatabase({ entries }: FileTree, path: string): boolean 
   return type === 'file' && ((isNamedSo && !isConfiguration(path)) || content.startsWith(sqliteHeader));
 }
 
+/** certbot is often installed without a package, and the job that renews a certificate publishes all of this. */
+const certbotDirectory = '/etc/letsencrypt';
+
 /**
  * The changed paths that a service with data may have written itself, because the command does not name them. A whole directory counts
- * only in /etc: if the command names it, or a package keeps its configuration there.
+ * only if a package keeps its configuration there, in /etc.
  */
 export async function possiblyWritten(
   disk: FileTree,
   changed: readonly string[],
-  { read, isSelected = false }: Pick<NewFiles, 'read' | 'isSelected'>,
+  read: readonly string[],
   packagedRoots: (disk: FileTree, roots: readonly string[]) => Promise<readonly string[]>,
 ): Promise<readonly string[]> {
   const isWhole = (path: string): boolean => disk.roots.includes(path) && disk.entries[path]?.type === 'directory';
-  const named = read.filter((path) => !isWhole(path) || (isSelected && isConfiguration(path)));
+  const named = [...read.filter((path) => !isWhole(path)), certbotDirectory];
   const unnamed = changed.filter((path) => !isCovered(path, named));
   const roots = disk.roots.filter((root) => isConfiguration(root) && unnamed.some((path) => isCovered(path, [root])));
   const packaged = await packagedRoots(disk, roots);

@@ -161,21 +161,18 @@ test('what a deploy has changed is no drift, and is adopted without the edits be
   await expect(own.publish(first.version, { read: [], adopts })).rejects.toThrow('changed again');
 });
 
+const packaged = (_: unknown, roots: readonly string[]) =>
+  Promise.resolve(roots.filter((one) => one.endsWith('packaged')));
+
 test.for([
-  ['/etc/wiki', false, true],
-  ['/etc/wiki', true, false],
-  ['/etc/packaged', false, false],
-  ['/srv/wiki', true, true],
-  ['/srv/packaged', false, true],
-] as const)(
-  'in %s, with a command that names it: %s, a changed file may be data: %s',
-  async ([root, isSelected, may]) => {
-    const directory = { type: 'directory', mode: 0o755, user: 'root', group: 'root', content: '' } as const;
-    const disk = { roots: [root], entries: { [root]: directory } };
-    const packaged = (_: unknown, roots: readonly string[]) =>
-      Promise.resolve(roots.filter((one) => one.endsWith('packaged')));
-    const changed = [`${root}/notes`];
-    expect(await possiblyWritten(disk, changed, { read: [root], isSelected }, packaged)).toEqual(may ? changed : []);
-    expect(await possiblyWritten(disk, changed, { read: changed }, packaged)).toEqual([]);
-  },
-);
+  ['/etc/wiki', true],
+  ['/etc/packaged', false],
+  ['/etc/letsencrypt', false],
+  ['/srv/packaged', true],
+] as const)('an unnamed change in %s may be data: %s', async ([root, may]) => {
+  const directory = { type: 'directory', mode: 0o755, user: 'root', group: 'root', content: '' } as const;
+  const disk = { roots: [root], entries: { [root]: directory } };
+  const changed = [`${root}/notes`];
+  expect(await possiblyWritten(disk, changed, [root], packaged)).toEqual(may ? changed : []);
+  expect(await possiblyWritten(disk, changed, changed, packaged)).toEqual([]);
+});

@@ -65,8 +65,7 @@ function* createVersions({ cib, status: { node }, isForced, isDryRun }: Planner,
         ? { restores: publication.restores }
         : { restores: first.restored, restoresFrom: first.service };
     const others = affected.flatMap((one) => (one.service === service ? [] : one.service));
-    const isSelected = (publication.paths ?? []).length > 0;
-    const files = { paths, read, isSelected, replacesEdits: isForced, ...defined(restoring) };
+    const files = { paths, read, replacesEdits: isForced, ...defined(restoring) };
     const created = yield* ask('createVersion', {
       name: service,
       files,
