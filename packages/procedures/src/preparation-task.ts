@@ -1,6 +1,6 @@
 /** The input and the result of the task with which a node prepares itself for a database. Neither has a secret. */
 
-export type PreparedKind = 'postgresql' | 'mariadb' | 'redis';
+type PreparedKind = 'postgresql' | 'mariadb' | 'redis';
 
 /**
  * `probe` and `start` precede that action of the agent. `standby` and `primary` are the roles of a server that the cluster runs on the node.

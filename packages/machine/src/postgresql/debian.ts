@@ -11,7 +11,7 @@ import { removePassword, storedPassword } from './replication-user.ts';
 
 const settingsRoot = '/etc/postgresql';
 
-export const installedClusters = (): readonly string[] =>
+const installedClusters = (): readonly string[] =>
   globSync('*/*/postgresql.conf', { cwd: settingsRoot }).map(dirname).toSorted();
 
 export const configOf = (cluster: string): string => join(settingsRoot, cluster, 'postgresql.conf');

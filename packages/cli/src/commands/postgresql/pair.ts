@@ -1,4 +1,5 @@
 /** A PostgreSQL primary and its standbys as the cluster sees them. */
+import { traitsOf } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { Draft } from '@systole/language/draft/draft';
 import type { ItemOf } from '@systole/language/model/items';
@@ -28,7 +29,7 @@ export const pairsIn = (draft: Draft, cluster?: string): readonly Pair[] =>
     const parameters = readValues(primitive, 'parameters');
     const nodes = parameters.get('node_list')?.trim().split(/\s+/) ?? [];
     const server = serverOf(parameters);
-    if (agent?.provider !== 'systole' || agent.type !== 'pgsql' || nodes.length < 2) return [];
+    if (traitsOf(agent).database?.kind !== 'postgresql' || nodes.length < 2) return [];
     if (cluster !== undefined && server.config !== configOf(cluster)) return [];
     const clone = draft.containerOf(primitive.id)?.id ?? primitive.id;
     const common = { primitive, clone, nodes, server, isWrapper: parameters.has('rep_mode') };
