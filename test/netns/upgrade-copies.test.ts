@@ -5,14 +5,14 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
 import { switchOver } from '../service-faults/databases/steps.ts';
 import { type Fault, faults, type Scene } from '../service-faults/faults.ts';
-import { serviceAddress, type Setup } from '../service-faults/setup.ts';
+import type { Setup } from '../service-faults/setup.ts';
 import { postgresql, setUpPair } from '../service-faults/setups/postgresql.ts';
 import { redis } from '../service-faults/setups/redis.ts';
 import { runFaults } from '../service-faults/trial.ts';
 import { buildDebianPackage, buildReleased, withoutRelease } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { notHere } from './cluster.ts';
-import { installOldPackage, prepareReleasedRedis, restartInPlace } from './upgrade-steps.ts';
+import { installOldPackage, restartInPlace } from './upgrade-steps.ts';
 
 const install = (file: string): string => `apt-get install -y --allow-downgrades ${file}`;
 
@@ -69,13 +69,12 @@ describe('the record of current copies', { ...skipIf(notHere, await withoutRelea
     newPackage = await buildDebianPackage();
   }, 600_000);
 
-  const configure = `systole --force script run redis ip=${serviceAddress} cidr_netmask=24 nic=eth0`;
-  const setups: readonly (readonly [Setup, prepare: string])[] = [
-    [{ ...postgresql, configure: (cluster) => setUpPair(cluster, dirname(oldPackage)) }, ':'],
-    [{ ...redis, nodes: ['n1', 'n2'], resource: 'store', configure }, prepareReleasedRedis],
+  const setups: readonly Setup[] = [
+    { ...postgresql, configure: (cluster) => setUpPair(cluster, dirname(oldPackage)) },
+    { ...redis, nodes: ['n1', 'n2'] },
   ];
 
-  for (const [setup, prepare] of setups)
+  for (const setup of setups)
     test(
       `of ${setup.name} follows an upgrade and a downgrade`,
       skipIf(needs('ipmi_sim', 'fence_ipmilan', ...setup.needs).unmet),
@@ -85,7 +84,6 @@ describe('the record of current copies', { ...skipIf(notHere, await withoutRelea
           install: async (cluster, cleanUp) => {
             await cluster.onAll(installOldPackage(oldPackage, newPackage));
             await setup.install(cluster, cleanUp);
-            await cluster.onAll(prepare);
           },
         };
         for await (const { fault, outageMs, violations } of runFaults(released, stepsWith(oldPackage), oldPackage)) {

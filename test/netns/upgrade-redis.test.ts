@@ -9,7 +9,11 @@ import { runFaults } from '../service-faults/trial.ts';
 import { buildDebianPackage, buildReleased, withoutRelease } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { notHere } from './cluster.ts';
-import { drainAndUpgrade, installOldPackage, prepareReleasedRedis, restartInPlace } from './upgrade-steps.ts';
+import { drainAndUpgrade, installOldPackage, restartInPlace } from './upgrade-steps.ts';
+
+const prepareServer = `
+systemctl mask redis-server
+printf '%s\\n' 'bind 0.0.0.0' 'masterauth secret' 'appendonly yes' 'repl-diskless-sync-delay 0' >>/etc/redis/redis.conf`;
 
 /** Each server's `run_id`, which changes when it restarts, and the number of full copies that it has sent. */
 const servers = (cluster: SystemdCluster): Promise<string[]> =>
@@ -66,7 +70,7 @@ describe('a Redis database of the latest release', { ...skipped, timeout: 1_200_
     install: async (cluster, cleanUp) => {
       await cluster.onAll(installOldPackage(oldPackage, newPackage));
       await redis.install(cluster, cleanUp);
-      await cluster.onAll(prepareReleasedRedis);
+      await cluster.onAll(prepareServer);
     },
     configure: `systole --force script run redis ip=${serviceAddress} cidr_netmask=24 nic=eth0`,
   });

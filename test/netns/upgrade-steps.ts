@@ -16,8 +16,3 @@ export const restartInPlace = (node: string): string => restart.join('\n').repla
 /** Installs the old package with apt, which does not know the one that the lab has linked, and provides the new one. */
 export const installOldPackage = (oldPackage: string, newPackage: string): string =>
   `rm /usr/lib/systole; apt-get install -y ${oldPackage}; cp ${newPackage} /root/systole.deb`;
-
-/** What the latest release's recipe for Redis expects. */
-export const prepareReleasedRedis = `
-systemctl mask redis-server
-printf '%s\\n' 'bind 0.0.0.0' 'masterauth secret' 'appendonly yes' 'repl-diskless-sync-delay 0' >>/etc/redis/redis.conf`;
