@@ -133,8 +133,9 @@ function withValue(configuration: Configuration, wanted: ConfiguredValue): Confi
   const node = configuration.nodes[index];
   if (node === undefined) return configuration;
   const attributes = withPair(node.attributes, `nodes-${node.id}`, wanted);
-  if (attributes === node.attributes) return configuration;
-  const edited = { ...(wanted.value === undefined ? unmarked(node, wanted.name) : node), attributes };
+  const owner = wanted.value === undefined ? unmarked(node, wanted.name) : node;
+  if (attributes === node.attributes && owner === node) return configuration;
+  const edited = { ...owner, attributes };
   return { ...configuration, nodes: configuration.nodes.with(index, edited) };
 }
 
