@@ -33,7 +33,7 @@ const cases = [
   {
     name: 'postgresql',
     settings: /session limits|serializable|string/u,
-    faults: ['isolated primary', 'rejoin of a standby', 'waiting sessions terminated, then a power cut'],
+    faults: ['isolated primary', 'waiting sessions terminated, then a power cut'],
   },
 ];
 

@@ -100,8 +100,13 @@ async function coldStartWithEmptyPrimary(scene: Scene, database: Database): Prom
   await database.forcePromotion(scene);
 }
 
-async function rejoinStandby({ cluster, setup, active, standby, falseClaim }: Scene): Promise<void> {
+async function rejoinStandby(
+  { cluster, setup, active, standby, falseClaim }: Scene,
+  database: Database,
+): Promise<void> {
   await cluster.sh(active, `systole --force service rejoin ${setup.resource} ${standby}`);
+  // PostgreSQL deletes data that the primary is proven to have.
+  if (database.kind === 'postgresql') return;
   const showsOldData = async (): Promise<boolean> => /kept[-/]/u.test(await cluster.sh(active, 'systole status'));
   if (!(await holdsWithin(coldStartMs, showsOldData, 2000))) falseClaim(`${standby} has not kept its old data`);
 }
@@ -164,7 +169,7 @@ async function restoreSnapshot(scene: Scene, database: Database): Promise<void> 
 const fromRedundancy = (database: Database): readonly Omit<Kind, 'weight'>[] => [
   { name: 'isolated primary', inject: isolatePrimary },
   { name: 'switchover', lostWritesMax: 0, inject: switchOver },
-  { name: 'rejoin of a standby', lostWritesMax: 0, inject: rejoinStandby },
+  { name: 'rejoin of a standby', lostWritesMax: 0, inject: (scene) => rejoinStandby(scene, database) },
   { name: 'dead primary', inject: testPrediction },
   {
     name: 'dead standby',

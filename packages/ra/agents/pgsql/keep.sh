@@ -94,8 +94,6 @@ If you do not need them, delete this directory." &&
 preserve() {
 	keeps_data=false
 	gather_evidence || return
-	# An operator may doubt more than the WAL shows.
-	[ "$own_status $evidence $history" != 'REJOIN contained shared' ] || evidence=unknown
 	room=nothing
 	if [ "$evidence" = contained ]; then :; elif has_room_for_data "$1" && { [ "$evidence" = unknown ] || has_room_for_wal; }; then
 		room=data

@@ -174,7 +174,7 @@ export function planRejoin(recovery: Recovery): RecoveryPlan {
     consequences: [
       `The data of ${name} on ${node} will be replaced with a copy from ${primary}.`,
       protocol === 'assignment'
-        ? 'The old data is kept beside it if the disk has room.'
+        ? 'Old data that the primary may lack is kept beside it if the disk has room.'
         : 'The old data is kept beside it.',
       `Writes that only ${node} has will not be in the database.`,
       ...(isLastStandby
