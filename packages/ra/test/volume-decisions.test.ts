@@ -22,6 +22,7 @@ const abortedResync = 'role=Primary disk=Diskless holder=self peer_stale=yes';
 
 const questions = {
   promotable: 'may_be_primary && echo yes || echo no',
+  abandons: 'must_abandon_disk && echo yes || echo no',
   claimsFirst: 'must_claim_for_promotion && echo yes || echo no',
   usable: 'has_usable_data && echo yes || echo no',
   readable: 'is_complete $generation && echo yes || echo no',
@@ -236,7 +237,7 @@ const rules: readonly { rule: string; row: Row; defect: readonly [string, string
   },
   {
     rule: 'a hung disk is kept while the record forbids the promotion of the peer, or the peer could not run alone',
-    row: [`${hung} strict=yes`, 'promotable', 'yes'],
+    row: [`${hung} strict=yes`, 'abandons', 'no'],
     defect: [`"$role $holder $strict" = 'Primary none '`, '"$role" = Primary'],
   },
   {
@@ -283,7 +284,8 @@ test('every state that needs no operator has a way forward', () => {
     ['role=Primary holder=self unsynced_kib=4', 'step', 'confirm'],
     [`${chosenSource} both_kept=yes`, 'step', 'repair'],
     ['unsynced_kib=4', 'promotable', 'yes'],
-    [hung, 'promotable', 'no'],
+    [hung, 'abandons', 'yes'],
+    [hung, 'promotable', 'yes'],
     ['role=Primary', 'verifies', 'yes'],
     ['holder=self forced=yes witness=50 peer_position=50', 'verdict', 'connect'],
     ['unproven=yes peer_state=incomplete', 'verdict', 'connect'],
