@@ -158,12 +158,15 @@ export const configure: Level = {
       'GROUP add PRIMITIVE [before|after PRIMITIVE]',
       'GROUP remove PRIMITIVE',
     ]),
-    statement(
-      'load',
-      'load configuration from a file',
-      { simulatedAs: 'import' },
-      '[xml] replace|update|push FILE [--prune]',
-    ),
+    {
+      ...statement(
+        'load',
+        'load configuration from a file',
+        { simulatedAs: 'import' },
+        '[xml] replace|update|push FILE [--prune]',
+      ),
+      options: applyOptions,
+    },
     statement(
       'filter',
       'edit the configuration by piping it through a program',
