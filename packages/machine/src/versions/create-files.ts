@@ -60,7 +60,7 @@ async function needNoData(disk: FileTree, previous: FileTree, changes: Changes, 
   const doubtful = keepsData ? await possiblyWritten(disk, published, read, packagedRoots) : [];
   if (doubtful.length > 0)
     throw new Error(
-      `the service stores data, and may have written ${somePaths(doubtful)}. Name the files that you have edited: systole service publish SERVICE PATH …`,
+      `the service stores data, and may have written ${somePaths(doubtful)}. Name the files that you have edited: systole service publish SERVICE PATH …; or, if the program writes them, list only its configuration in --files`,
     );
 }
 
