@@ -1,6 +1,15 @@
 /** Every driven procedure loses a node permanently, at each action of its steps and of its rollback. */
-import { type Cib, hasEnded, type Procedure, withProcedure } from '@systole/cib';
+import {
+  type Cib,
+  hasEnded,
+  nodeFacts,
+  type Procedure,
+  rotationMetaName,
+  unconditionalValues,
+  withProcedure,
+} from '@systole/cib';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
+import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { inputOf, newProcedure, type Progress, progressOf, withProgress } from '@systole/procedures/driven-record';
 import type { Reply, Request } from '@systole/procedures/driven-requests';
 import type { Action } from '@systole/procedures/driven-steps';
@@ -68,9 +77,19 @@ class Daemons implements Cluster {
     if (next === undefined) return false;
     if ('cib' in next) {
       const isChanged = next.cib.configuration !== cib.configuration;
-      this.history.push((this.cib = isChanged ? settled(next.cib, present) : next.cib));
+      this.history.push((this.cib = isChanged ? this.#prepared(settled(next.cib, present)) : next.cib));
     } else driver.report({ key: next.key, ...('request' in next && { reply: this.#reply(next.request) }) });
     return true;
+  }
+
+  /** The online nodes report the passwords of a rotation. */
+  #prepared(cib: Cib): Cib {
+    const [rotation] = cib.configuration.resources.flatMap(
+      ({ meta }) => unconditionalValues(meta).get(rotationMetaName) ?? [],
+    );
+    if (rotation === undefined) return cib;
+    const values = { [`${nodeFacts.preparation.name}db`]: JSON.stringify({ moment: 'standby', rotation }) };
+    return this.#drivers.keys().reduce((reported, node) => withAttributeUpdate(reported, { node, values }), cib);
   }
 
   #reply(request: Request): Reply {

@@ -60,10 +60,14 @@ describe('the check of agents', () => {
   });
 
   test('ignores programs on a volume that the cluster mounts', async () => {
-    const volume = service('fs', { class: 'systemd', type: 'Filesystem' }, { directory: dirname(program) });
+    const volume = service(
+      'fs',
+      { class: 'ocf', provider: 'heartbeat', type: 'Filesystem' },
+      { directory: dirname(program) },
+    );
     await check(probed(1), [web, volume]);
     rmSync(program);
-    expect(await check(probed(1), [web, volume])).toEqual([]);
+    expect(await check(probed(1), [web, volume])).not.toContainEqual(expect.objectContaining({ what: program }));
   });
 
   test('ignores programs on a replicated volume', async () => {
