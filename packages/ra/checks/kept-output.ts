@@ -4,7 +4,7 @@
  */
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { checkOutputPath } from '../src/check-output.ts';
+import { checkOutputPath } from './output-path.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 

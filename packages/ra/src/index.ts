@@ -14,4 +14,4 @@ export * from './result.ts';
 export * from './templates.ts';
 export * from './traits.ts';
 export * from './validation.ts';
-export * from './check-output.ts';
+export * from '../checks/output-path.ts';
