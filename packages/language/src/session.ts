@@ -26,6 +26,8 @@ export interface SessionHost {
    * LanguageProblem if it fails.
    */
   runFilter?(program: string, text: string): string;
+  /** The configuration is a file that no cluster runs, so a `load` can remove no service. */
+  readonly isOffline?: boolean;
 }
 
 const allWords: readonly string[] = [...grammar.keys()];
@@ -152,7 +154,11 @@ export class Session {
     const left = new Set(items.map(({ id }) => id));
     this.#draft.remove([...loaded].filter(({ id }) => !left.has(id)).map(({ id }) => id));
     const omitted = omittedServices(toConfiguration(live, this.#base), toConfiguration(this.#draft.items, this.#base));
-    needPrune(omitted, mayPrune, 'To add the statements of the file and remove nothing, use "load update"');
+    needPrune(
+      omitted,
+      mayPrune || this.#host.isOffline === true,
+      'To add the statements of the file and remove nothing, use "load update"',
+    );
     for (const what of ignored) this.#draft.remark(ignoredText(what));
     if (kept.length > 0) this.#draft.remark(keptText(kept));
   }

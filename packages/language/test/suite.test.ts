@@ -49,6 +49,7 @@ function run(kind: string, { input = '', base = '', xml = '', dir }: Given): Ans
     if (kind === 'show') return { code: 0, stdout: printConfiguration(cibOf(xml).configuration), stderr: '' };
     const cib = cibOf(base);
     const session = new Session(cib.configuration, {
+      isOffline: true,
       readFile: (path) => readFileSync(join(dir, path), 'utf8'),
       runFilter: (program, text) => spawnSync('/bin/sh', ['-c', program], { input: text, encoding: 'utf8' }).stdout,
     });

@@ -10,6 +10,7 @@ import { liveCib } from '../shell/change.ts';
 import type { Context } from '../shell/context.ts';
 
 export const host = (context: Context): SessionHost => ({
+  isOffline: context.copy !== undefined && 'file' in context.copy,
   readFile: (path) => {
     if (path === '-') return context.terminal.readInput();
     try {
