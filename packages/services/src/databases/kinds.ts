@@ -111,7 +111,7 @@ const redis: KindDescription = {
   title: 'Redis',
   agent: 'redis',
   packages: 'redis-server or valkey-server',
-  options: { tls: 'tls', 'server-config': true },
+  options: { tls: 'tls', strict: 'strict', 'server-config': true },
   parameters: { appendonly: 'true' },
   installed: only('config', 'bin', 'user', 'credentials'),
   selector: 'server-config',

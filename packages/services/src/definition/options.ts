@@ -254,7 +254,7 @@ const table = {
     requires: ['data', 'database'],
     isNested: true,
     insteadOfUnset: 'use --no-strict instead of --unset strict',
-    help: 'never acknowledge a write that only one node has: while no second copy is available, no write succeeds',
+    help: 'let no write succeed while no second copy is available',
     helpIfOff: 'continue with one copy if the others are lost (the default)',
   },
   'fast-failover': {

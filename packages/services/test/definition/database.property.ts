@@ -190,6 +190,6 @@ describe('a database without a stored definition', () => {
 });
 
 test('a kind refuses the options of the others', () => {
-  const { problems } = parseDefinition({ database: 'redis', ip: '10.0.0.1', strict: true, units: 'a' });
-  expect(problems.map(({ text }) => text)).toEqual(['database contradicts units', 'strict does not apply to Redis']);
+  const { problems } = parseDefinition({ database: 'redis', ip: '10.0.0.1', allow: 'samenet', units: 'a' });
+  expect(problems.map(({ text }) => text)).toEqual(['database contradicts units', 'allow does not apply to Redis']);
 });
