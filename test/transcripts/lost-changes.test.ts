@@ -8,10 +8,12 @@ async function overtaken(definitions: string, line: string, [resource, name, val
   const cluster = new OperatedCluster();
   const script = `property fencing-enabled=false\n${definitions}`;
   expect(await cluster.shell('--force configure load update -', script)).toBeUndefined();
-  let reads = 0;
+  let [reads, isSet] = [0, false];
   cluster.beforeRequest = async (path) => {
-    if (path === routes.getCib.path && ++reads === 2)
-      expect(await cluster.tool(`crm_resource --force -r ${resource} -p ${name} -v ${value}`)).toBeUndefined();
+    if (isSet || !(path === routes.getCib.path ? ++reads === 2 : reads > 0 && path === routes.planServices.path))
+      return;
+    isSet = true;
+    expect(await cluster.tool(`crm_resource --force -r ${resource} -p ${name} -v ${value}`)).toBeUndefined();
   };
   const refusal = await cluster.shell(line, input);
   expect(cluster.configuration, refusal).toMatch(new RegExp(`${name}="?${value}`));

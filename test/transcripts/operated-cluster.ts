@@ -42,8 +42,6 @@ export class OperatedCluster {
   readonly actions: string[] = [];
   /** What the machines report about any program. */
   surveys: readonly NodeSurvey[] | undefined;
-  /** The release that the daemons report. */
-  release = version;
   /** What the shell has printed. */
   readonly output = { out: '', error: '' };
   /** The operator's answers to the shell's questions. With any, the shell has a terminal. */
@@ -112,7 +110,7 @@ export class OperatedCluster {
       request: async ({ method, path, body }) => {
         await this.beforeRequest(path);
         if (path.startsWith(`${routes.queryMembers.path}?what=likeness`)) {
-          const parts = [{ node: 'n1', likeness: { systole: this.release } }];
+          const parts = [{ node: 'n1', likeness: { systole: version } }];
           return { status: 200, body: JSON.stringify({ parts, missing: [] }) };
         }
         const headers = { 'content-type': 'application/json', 'x-systole-user': 'root' };

@@ -58,13 +58,15 @@ test('a move that fails reports its own cause, and no other service', async () =
   expect(await cluster.shell('service move jobs n1')).toMatch(/service explain jobs.*stopped on request/s);
 });
 
-test('an export that must inspect PostgreSQL asks for the upgrade to be finished', async () => {
+test('an export fails if it cannot ask the nodes which networks PostgreSQL admits', async () => {
   const cluster = await clusterWith(
     'primitive pgsql ocf:systole:pgsql params node_list="n1 n2" master_ip=10.0.0.9 config=/etc/postgresql/15/main/postgresql.conf',
     'clone database pgsql meta promotable=true target-role=Stopped',
+    'primitive address ocf:systole:vip params ip=10.0.0.9',
+    'colocation address-with-primary inf: address database:Promoted',
   );
-  cluster.release = '0.1.0';
-  expect(await cluster.shell('export')).toContain('the daemons still run 0.1.0; finish the upgrade first');
+  expect(await cluster.shell('export')).toBe('no answer to gather');
+  expect(cluster.output.out).toBe('');
 });
 
 test('no file removes a service without --prune, whatever is forced', async () => {

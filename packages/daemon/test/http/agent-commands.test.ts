@@ -87,7 +87,7 @@ describe('an agent that reads its own definition', () => {
   async function configure(...resources: readonly Resource[]): Promise<void> {
     const root = one.client('root');
     const options = [{ id: 'o', pairs: [{ id: 'o-f', name: 'stonith-enabled', value: 'false' }] }];
-    await root.replace({ ...(await root.cib()).configuration, options, resources });
+    await root.replace({ ...(await root.cib()).configuration, options, resources }, { prune: true });
     one.run(2000);
   }
 
