@@ -64,7 +64,7 @@ test('a killed command that is only slow to exit is not blamed on storage', asyn
   const exit = runProgram(['sleep', '1000'], 1000);
   // Both timers expire before the exit is noticed, as on an overloaded machine.
   vi.advanceTimersByTime(1000 + killGraceMs);
-  expect(await exit).toEqual({ code: undefined, why: 'no answer in 1000 ms', hasTimedOut: true });
+  expect(await exit).toEqual({ code: undefined, lastLine: '', why: 'no answer in 1000 ms', hasTimedOut: true });
 });
 
 test('a process that a check command leaves in the background is killed', async () => {

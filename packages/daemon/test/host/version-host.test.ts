@@ -94,7 +94,8 @@ test('an old archive is deleted unless the current version keeps it', async () =
   const unneeded = 'ffffffffffff';
   await storeArchive(own.state, stray, unneeded);
   const isStored = (one: string): boolean => existsSync(join(archiveDirectory(own.state), one));
-  await until(await VersionHost.open(member(own.state, withFiles(own.root, version)).parts), () => !isStored(unneeded));
+  const { parts, reported } = member(own.state, withFiles(own.root, version));
+  await until(await VersionHost.open(parts), () => !isStored(unneeded) && reported.at(-1) === 'ready');
   expect([earlier, version].map(isStored)).toEqual([true, true]);
 });
 
