@@ -96,6 +96,7 @@ test('an old archive is deleted unless the current version keeps it', async () =
   const isStored = (one: string): boolean => existsSync(join(archiveDirectory(own.state), one));
   const { parts, reported } = member(own.state, withFiles(own.root, version));
   await until(await VersionHost.open(parts), () => !isStored(unneeded) && reported.at(-1) === 'ready');
+  await expect.poll(() => own.sh('cat state/installed-versions.json'), poll).toContain(`"version":"${version}"`);
   expect([earlier, version].map(isStored)).toEqual([true, true]);
 });
 
