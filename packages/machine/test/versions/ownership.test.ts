@@ -5,8 +5,10 @@ import { expect, test } from 'vitest';
 import { needs, skipIf } from '../../../../test/support/needs.ts';
 import { packArchive, storeArchive, versionOf } from '../../src/versions/archives.ts';
 import { keptVersions } from '../../src/versions/create-files.ts';
+import { readTree } from '../../src/versions/disk-tree.ts';
 import { findDrift } from '../../src/versions/drift.ts';
 import { installFiles, rehearseFiles, undoFiles } from '../../src/versions/file-tasks.ts';
+import { packagedRoots } from '../../src/versions/packaged-files.ts';
 import { possiblyWritten } from '../../src/versions/program-data.ts';
 import { runRelease } from '../../src/versions/release-tasks.ts';
 import { machine } from './machine.ts';
@@ -176,3 +178,14 @@ test.for([
   expect(await possiblyWritten(disk, changed, [root], packaged)).toEqual(may ? changed : []);
   expect(await possiblyWritten(disk, changed, changed, packaged)).toEqual([]);
 });
+
+test(
+  "only a directory in which a package has installed a file is that package's",
+  skipIf(needs('dpkg-query', '/var/lib/dpkg/status', '/usr/share/common-licenses').unmet),
+  async () => {
+    await using own = await machine();
+    await own.sh('cp /usr/share/common-licenses/BSD etc/app/copy');
+    const roots = [own.root, '/usr/share/common-licenses'];
+    expect(await packagedRoots(await readTree(roots), roots)).toEqual(['/usr/share/common-licenses']);
+  },
+);

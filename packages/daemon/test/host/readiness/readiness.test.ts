@@ -62,12 +62,13 @@ describe('the check of agents', () => {
   test('ignores programs on a volume that the cluster mounts', async () => {
     const volume = service(
       'fs',
-      { class: 'ocf', provider: 'heartbeat', type: 'Filesystem' },
+      { class: 'ocf', provider: 'lab', type: 'Filesystem' },
       { directory: dirname(program) },
     );
+    install(join(dirname(agent), 'Filesystem'));
     await check(probed(1), [web, volume]);
     rmSync(program);
-    expect(await check(probed(1), [web, volume])).not.toContainEqual(expect.objectContaining({ what: program }));
+    expect(await check(probed(1), [web, volume])).toEqual([]);
   });
 
   test('ignores programs on a replicated volume', async () => {
