@@ -303,7 +303,7 @@ export const service: Level = {
         'The passwords of the applications stay as they are.',
       examples: ['systole service rotate-password db'],
       arguments: [one('NAME', 'resource')],
-      run: async (context, args) => (await import('../commands/service/change.ts')).rotatePassword(context, args),
+      run: async (context, args) => (await change()).rotatePassword(context, args),
     },
     {
       word: 'abandon-data',

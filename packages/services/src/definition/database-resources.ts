@@ -98,7 +98,7 @@ export const onlyOn = (
   edited(configuration, (draft) => {
     const { id = '' } = volumeNodesOf(configuration, { clone }) ?? {};
     draft.update({ kind: 'constraint', id, value: nodesConstraint(id, clone, [node]) });
-    // An agent that is told its nodes expects an instance for each.
+    // An agent with a node list parameter requires one instance for each listed node.
     if (databaseKinds[kind].nodesParameter === undefined) assign(draft, clone, 'meta', 'clone-max', '1');
   });
 

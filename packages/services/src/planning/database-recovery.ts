@@ -2,6 +2,7 @@
 import type { StatusReport } from '@systole/api';
 import {
   allPrimitives,
+  attributesOn,
   type Cib,
   type Configuration,
   copyKeepersOf,
@@ -61,10 +62,6 @@ export interface RecoveryPlan {
 
 export const isStopped = ({ meta }: RecordedDatabase): boolean => meta.get('target-role')?.toLowerCase() === 'stopped';
 
-/** A transient attribute of a node. */
-export const published = ({ status }: Cib, node: string, name: string): string | undefined =>
-  unconditionalValues(status.nodes.find(({ id, name: own = id }) => own === node)?.transientAttributes ?? []).get(name);
-
 /** Whether waiting for the agent on that node would be futile. */
 function refuseIfHeldBack({ cib, report, database, node }: Recovery): void {
   const { name, parameters } = database;
@@ -79,10 +76,10 @@ function refuseIfHeldBack({ cib, report, database, node }: Recovery): void {
 /** Where the data on a node ends. A server publishes that while it has no primary to follow. */
 export function endOfData({ cib, database: { resource, protocol } }: Recovery, node: string): string | undefined {
   if (protocol === 'assignment') {
-    const end = published(cib, node, `${resource}-data-end`);
+    const end = attributesOn(cib, node).get(`${resource}-data-end`);
     return end && printable(end);
   }
-  const position = parseAnnouncement(published(cib, node, `${resource}-position`) ?? '');
+  const position = parseAnnouncement(attributesOn(cib, node).get(`${resource}-position`) ?? '');
   return typeof position === 'object' ? `offset ${position.offset} of term ${position.term}` : undefined;
 }
 

@@ -1,5 +1,5 @@
 /** `systole service promote` and `rejoin`: the two decisions about a copy of the data that the agents leave to an operator. */
-import { copyRecordOf, currentCopies, parseReplication, replicationAttribute } from '@systole/cib';
+import { attributesOn, copyRecordOf, currentCopies, parseReplication, replicationAttribute } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { configOf } from '@systole/machine/postgresql/debian';
 import { serverOf } from '@systole/machine/postgresql/local-server';
@@ -9,7 +9,6 @@ import {
   isStopped,
   planPromotion,
   planRejoin,
-  published,
   type RecordedDatabase,
   recordedDatabases,
   type Recovery,
@@ -121,7 +120,7 @@ async function awaitStandby(context: Context, database: RecordedDatabase, node: 
   const text = await until(waitFor(context, `${node} to copy the data`), async () => {
     const now = await observe(context, database, node);
     const { copies, requests } = copyRecordOf(now.cib, database.resource);
-    replication = parseReplication(published(now.cib, node, replicationAttribute(database.resource)));
+    replication = parseReplication(attributesOn(now.cib, node).get(replicationAttribute(database.resource)));
     if (replication?.state !== 'broken') workedAt = performance.now();
     else if (performance.now() - workedAt > reportMs)
       throw new SystoleError('failed', `replication to ${node} is broken: ${replication.cause}`);

@@ -158,12 +158,12 @@ async function applyRows(
   await runJobs(jobs, () => isInterrupted).finally(stopListening);
   const alerts = planned.filter(({ isAlert }) => isAlert);
   if (alerts.length > 0 && !isInterrupted && !rows.values().some(({ result }) => result === 'failed')) {
-    const outcome = await commitAlerts().then(
-      () =>
-        (row: Row): Row => ({ ...row, result: 'applied' }),
-      (error: unknown) => (row: Row) => failed(row, error),
-    );
-    for (const row of alerts) rows.set(row.name, outcome(row));
+    try {
+      await commitAlerts();
+      for (const row of alerts) rows.set(row.name, { ...row, result: 'applied' });
+    } catch (error) {
+      for (const row of alerts) rows.set(row.name, failed(row, error));
+    }
   }
   return [...rows.values()];
 }

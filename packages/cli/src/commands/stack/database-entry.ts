@@ -2,12 +2,10 @@
 import { didYouMean } from '@systole/language/text/suggest';
 import { type DatabaseName, databaseNames, hasOption } from '@systole/services/databases/kinds';
 import { type OptionKey, optionKeys, serviceOptions } from '@systole/services/definition/options';
+import { isRecord } from '@systole/services/definition/validation';
 import type { Path } from './yaml-source.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
-
-export const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 export const nestedKeys = (kind: DatabaseName): readonly OptionKey[] =>
   optionKeys.filter((key) => serviceOptions[key].isNested === true && hasOption(kind, key));
@@ -19,12 +17,12 @@ export const kindIn = (fields: Fields): DatabaseName | undefined =>
 export function flattened(fields: Fields, kind: DatabaseName, reject: (path: Path, message: string) => void): Fields {
   const { [kind]: given, ...beside } = fields;
   const keys: readonly string[] = nestedKeys(kind);
-  if (given !== null && !isFields(given)) reject([kind], `${kind}: expected the options of the database, or {}`);
+  if (given !== null && !isRecord(given)) reject([kind], `${kind}: expected the options of the database, or {}`);
   for (const key of Object.keys(beside)) {
     if (keys.includes(key)) reject([key], `${key} is an option of the database; move it into ${kind}: { … }`);
     if (key === 'database') reject([key], `database contradicts ${kind}`);
   }
-  const inside = Object.entries(isFields(given) ? given : {}).flatMap(
+  const inside = Object.entries(isRecord(given) ? given : {}).flatMap(
     ([key, value]): readonly (readonly [string, unknown])[] => {
       const isBoolean = /^(?:true|false)$/i.test(String(value));
       if (key === 'no-tls' && keys.includes('tls'))

@@ -5,10 +5,10 @@ import { type LanguageProblem, LanguageProblems } from '@systole/language/text/p
 import { didYouMean } from '@systole/language/text/suggest';
 import { databaseNames } from '@systole/services/databases/kinds';
 import { type AlertDefinitions, readAlerts } from '@systole/services/definition/alerts';
-import { type Definition, optionKeys, serviceOptions } from '@systole/services/definition/options';
+import { type Definition, flagOf, optionKeys, serviceOptions } from '@systole/services/definition/options';
 import { awaitedServices, ipsOf, isSameIp } from '@systole/services/definition/programs';
-import { nameProblem, parseDefinition, type Problem } from '@systole/services/definition/validation';
-import { flattened, isFields, kindIn, pathInFile } from './database-entry.ts';
+import { isRecord, nameProblem, parseDefinition, type Problem } from '@systole/services/definition/validation';
+import { flattened, kindIn, pathInFile } from './database-entry.ts';
 import { type Path, problemsMax, YamlSource } from './yaml-source.ts';
 
 export interface Entry {
@@ -45,14 +45,13 @@ function rejectAll(problems: readonly Problem[], reject: Reject): void {
 }
 
 /** The shell's names for two options, which a file may use too. */
-export const singularKeys: ReadonlyMap<string, 'commands' | 'units'> = new Map([
-  ['unit', 'units'],
-  ['command', 'commands'],
-]);
+export const singularKeys: ReadonlyMap<string, 'commands' | 'units'> = new Map(
+  (['units', 'commands'] as const).map((key) => [flagOf(key), key]),
+);
 
 /** An entry with the names of the table, and a function that reports a problem under the name that the file has. */
 function withPluralKeys(entry: unknown, reject: Reject): readonly [unknown, Reject] {
-  if (!isFields(entry)) return [entry, reject];
+  if (!isRecord(entry)) return [entry, reject];
   const written = new Map<unknown, string>();
   for (const [singular, plural] of singularKeys) {
     if (!Object.hasOwn(entry, singular)) continue;
@@ -73,9 +72,9 @@ function readEntry(name: string, entry: unknown, directory: string | undefined, 
   const [given, reject] = withPluralKeys(entry, rejectInFile);
   const problem = nameProblem(name);
   if (problem !== undefined) reject([], problem);
-  const kind = isFields(given) ? kindIn(given) : undefined;
-  const value = isFields(given) && kind !== undefined ? flattened(given, kind, reject) : given;
-  const typed = isFields(value)
+  const kind = isRecord(given) ? kindIn(given) : undefined;
+  const value = isRecord(given) && kind !== undefined ? flattened(given, kind, reject) : given;
+  const typed = isRecord(value)
     ? Object.fromEntries(Object.entries(value).map(([key, one]) => [key, booleanKeys.has(key) ? asBoolean(one) : one]))
     : value;
   const how = directory === undefined ? {} : { resolvePath: (path: string) => resolve(directory, path) };
@@ -121,19 +120,19 @@ export function readStack(text: string, file: string): Stack {
   const reject: Reject = (path, message) => {
     if (problems.length < problemsMax) problems.push(source.problem(path, message));
   };
-  const { services, alerts: givenAlerts, ...others } = isFields(source.value) ? source.value : {};
+  const { services, alerts: givenAlerts, ...others } = isRecord(source.value) ? source.value : {};
   for (const key of Object.keys(others))
     reject(
       [key],
       `unknown key "${key}"${didYouMean(key, ['services', 'alerts']) || '; a stack file has only "services" and "alerts"'}`,
     );
   // An empty file is more likely a failed template than a request to remove everything.
-  if (!isFields(services) && problems.length === 0)
+  if (!isRecord(services) && problems.length === 0)
     reject(['services'], 'expected "services:", followed by each name and its options; for none, write "services: {}"');
-  if (isFields(services) && Object.keys(services).length > servicesMax)
+  if (isRecord(services) && Object.keys(services).length > servicesMax)
     throw byLine([source.problem(['services'], `the file exceeds the limit of ${servicesMax} services`)]);
   const directory = file === '-' ? undefined : dirname(resolve(file));
-  const entries = Object.entries(isFields(services) ? services : {}).map(([name, value]) =>
+  const entries = Object.entries(isRecord(services) ? services : {}).map(([name, value]) =>
     readEntry(name, value, directory, (path, message) => reject(['services', name, ...path], `${name}: ${message}`)),
   );
   checkTogether(entries, (path, message) => reject(['services', ...path], message));
