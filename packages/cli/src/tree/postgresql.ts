@@ -1,9 +1,13 @@
 /** The `postgresql` level. */
 import { any, type Level } from '../interpreter/command-tree.ts';
 import { postgresqlOptions } from '../options/postgresql.ts';
+import type { Context } from '../shell/context.ts';
 import { setupOf } from './databases.ts';
 
 const recovery = () => import('../commands/service/recovery.ts');
+
+const localPair = async (context: Context, args: readonly string[]) =>
+  (await import('../commands/postgresql/local-pair.ts')).localPair(context, args);
 
 const onThisNode = { arguments: [any('OPTION', 'text')], isRaw: true, needsCluster: true } as const;
 
@@ -52,8 +56,8 @@ export const postgresql: Level = {
       options: postgresqlOptions,
       ...onThisNode,
       run: async (context, args) => {
-        const { localPostgresql, promote } = await recovery();
-        await promote(context, ...(await localPostgresql(context, args)));
+        const { clone, self } = await localPair(context, args);
+        await (await recovery()).promote(context, clone, self);
       },
     },
     {
@@ -64,8 +68,8 @@ export const postgresql: Level = {
       options: postgresqlOptions,
       ...onThisNode,
       run: async (context, args) => {
-        const { localPostgresql, rejoin } = await recovery();
-        await rejoin(context, ...(await localPostgresql(context, args)));
+        const { clone, self } = await localPair(context, args);
+        await (await recovery()).rejoin(context, clone, self);
       },
     },
   ],

@@ -9,6 +9,13 @@ import { definitionOf } from './stored.ts';
 /** The history accepts 4096 characters, including the step of the procedure. */
 const commandLengthMax = 3000;
 
+/** A command line for the status and the history. The words must have no secrets. */
+export const commandLineOf = (words: readonly string[]): string =>
+  words
+    .map((word) => sh`${word}`)
+    .join(' ')
+    .slice(0, commandLengthMax);
+
 /** The `service add` or `service set` that gives the service this definition, without `systole`. A mask keeps its secret. */
 export function equivalentCommand(configuration: Configuration, name: string, definition: Definition): string {
   const exists = servicesOfConfiguration(configuration).some((one) => one.name === name);
@@ -29,11 +36,7 @@ export function equivalentCommand(configuration: Configuration, name: string, de
     if (typeof value === 'boolean') return [value ? `--${flag}` : `--no-${flag}`];
     return wordsOf(after, key).flatMap((word) => [`--${flag}`, word]);
   });
-  const words = ['service', exists ? 'set' : 'add', name, ...programs, ...options];
-  return words
-    .map((word) => sh`${word}`)
-    .join(' ')
-    .slice(0, commandLengthMax);
+  return commandLineOf(['service', exists ? 'set' : 'add', name, ...programs, ...options]);
 }
 
 type Variables = Definition['env'];

@@ -22,6 +22,7 @@ import {
 import { listed, printable, sh, SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { parseAnnouncement, replicationRecordOf } from '@systole/ra/replication/record';
+import { databaseKinds } from '../databases/kinds.ts';
 import { primaryOf, serverRow } from '../definition/database-servers.ts';
 import { needManagedOn } from './database-standbys.ts';
 
@@ -165,7 +166,9 @@ export function planRejoin(recovery: Recovery): RecoveryPlan {
   if (protocol === 'election' && cib.status.copies === undefined)
     throw refused('this command is available once all nodes have been upgraded, and have been online together');
   const isLastStandby = currentCopies(record).join() === [primary, node].join();
-  const isStrict = ['strict', 'strict_sync'].some((one) => parseBoolean(parameters.get(one) ?? '') === true);
+  const isStrict = Object.values(databaseKinds).some(
+    ({ options }) => parseBoolean(parameters.get(String(options['strict'])) ?? '') === true,
+  );
   return {
     record: withRejoin(protocol === 'assignment' ? withoutCopy(record, node) : record, node),
     consequences: [

@@ -1,10 +1,10 @@
 /** `systole postgresql setup`, `mariadb setup` and `redis setup`: `service add` for a new database, and `service set` for one that exists. */
 import { type Cib, copyRecordOf, maskArguments, servicesOfConfiguration } from '@systole/cib';
-import { sh } from '@systole/kernel';
 import { awaitFreeTurn } from '@systole/procedures/driven-command';
 import { refused } from '@systole/procedures/run';
 import { databaseKinds, type DatabaseName } from '@systole/services/databases/kinds';
 import { databaseOf, nodesOf } from '@systole/services/definition/database-layout';
+import { commandLineOf } from '@systole/services/definition/equivalents';
 import { layoutOf } from '@systole/services/definition/layout';
 import { type Definition, keysOf, withOptions } from '@systole/services/definition/options';
 import { isSameIp } from '@systole/services/definition/programs';
@@ -59,9 +59,7 @@ export function setupCommand(
   );
   if (problem !== undefined) throw new UsageError(problem.text);
   const name = values.name ?? selected(cib, self, kind, given)?.name ?? defaultName(cib, kind);
-  const commandLine = maskArguments([kind, 'setup', ...args])
-    .map((word) => sh`${word}`)
-    .join(' ');
+  const commandLine = commandLineOf(maskArguments([kind, 'setup', ...args]));
   const service = servicesOfConfiguration(cib.configuration).find((one) => one.name === name);
   if (service === undefined || databaseOf(layoutOf(cib.configuration, service)) !== kind) {
     if (given.ip === undefined) throw new UsageError('specify the floating IP address with --ip');

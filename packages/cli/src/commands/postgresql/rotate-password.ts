@@ -1,8 +1,15 @@
 /** `systole postgresql rotate-password`: `service rotate-password` for the database of this node. */
-import { isAgentSlot, isPrimary, isRunning, type LocalServer, query } from '@systole/machine/postgresql/local-server';
+import {
+  isAgentSlot,
+  isPrimary,
+  isRunning,
+  type LocalServer,
+  needRoot,
+  query,
+} from '@systole/machine/postgresql/local-server';
 import type { Context } from '../../shell/context.ts';
 import { runService } from '../service/command.ts';
-import { readPair } from './recovery.ts';
+import { localPair } from './local-pair.ts';
 
 /** They may have logged in with the old password. */
 const otherSessions = (server: LocalServer): string =>
@@ -14,7 +21,8 @@ const otherSessions = (server: LocalServer): string =>
   );
 
 export async function rotatePassword(context: Context, args: readonly string[]): Promise<void> {
-  const { clone: name, server } = (await readPair(context, args)).pair;
+  const { clone: name, server } = await localPair(context, args);
+  needRoot();
   await runService(context, { verb: 'rotate-password', name, commandLine: 'postgresql rotate-password' });
   const others = isRunning(server) && isPrimary(server) ? otherSessions(server) : '';
   if (others !== '')

@@ -3,8 +3,9 @@ import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { maskArguments } from '@systole/cib';
 import { unspecific } from '@systole/diagnostics/outcome/wanted-state';
-import { sh, SystoleError } from '@systole/kernel';
+import { SystoleError } from '@systole/kernel';
 import { defaultTimeoutMs } from '@systole/procedures/run';
+import { commandLineOf } from '@systole/services/definition/equivalents';
 import { type CommandResult, executeCommand, requestPlans } from '@systole/services/execution/execute';
 import type { CommandHost } from '@systole/services/execution/host';
 import type { ServiceCommand } from '@systole/services/planning/command';
@@ -16,15 +17,9 @@ import { onInterrupt } from '../../shell/interrupt.ts';
 import { executeOn, type Host, hostOf, startRun } from '../../shell/procedure.ts';
 import { waitForResult } from '../../shell/wait.ts';
 
-/** The history accepts 4096 characters, including the step. */
-const commandLengthMax = 3000;
-
 /** The command line for the status and the history. */
 export const commandLine = (verb: string, args: readonly string[]): string =>
-  maskArguments(['service', verb, ...args])
-    .map((word) => sh`${word}`)
-    .join(' ')
-    .slice(0, commandLengthMax);
+  commandLineOf(maskArguments(['service', verb, ...args]));
 
 /** Prints a step to standard error, also without a terminal, because these commands take a while. */
 export const announce = (context: Context, text: string): void =>

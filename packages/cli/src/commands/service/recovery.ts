@@ -1,8 +1,6 @@
 /** `systole service promote` and `rejoin`: the two decisions about a copy of the data that the agents leave to an operator. */
 import { attributesOn, copyRecordOf, currentCopies, parseReplication, replicationAttribute } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { configOf } from '@systole/machine/postgresql/debian';
-import { serverOf } from '@systole/machine/postgresql/local-server';
 import { refused } from '@systole/procedures/run';
 import {
   endOfData,
@@ -17,9 +15,7 @@ import {
 } from '@systole/services/planning/database-recovery';
 import { primaryOf } from '@systole/services/definition/database-servers';
 import { serviceNamed } from '@systole/services/parts';
-import { postgresqlOptions } from '../../options/postgresql.ts';
 import { liveCib } from '../../shell/change.ts';
-import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { until, type Wait } from '../../shell/until.ts';
 
@@ -150,21 +146,4 @@ export async function rejoin(context: Context, name: string, node: string): Prom
   await context.client.cleanUp({ resource: database.name, node });
   const text = await awaitStandby(context, database, node);
   context.answer({ service: database.name, changed: true, done: true, text }, text);
-}
-
-/** The arguments for which `postgresql promote` and `postgresql rejoin` stand. */
-export async function localPostgresql(context: Context, args: readonly string[]): Promise<readonly [string, string]> {
-  const { cluster } = readCommandOptions(args, postgresqlOptions).values;
-  const [{ configuration }, { node }] = await Promise.all([liveCib(context), context.client.status()]);
-  const [database, second] = recordedDatabases(configuration).filter(
-    ({ protocol, parameters }) =>
-      protocol === 'assignment' &&
-      parameters.get('node_list')?.split(/\s+/u).includes(node) === true &&
-      (cluster === undefined || serverOf(parameters).config === configOf(cluster)),
-  );
-  if (database === undefined)
-    throw new SystoleError('notFound', `${node} has no ocf:systole:pgsql resource without the parameter rep_mode`);
-  if (second !== undefined)
-    throw new SystoleError('invalid', `${node} has several PostgreSQL resources; specify --cluster`);
-  return [database.name, node];
 }
