@@ -138,9 +138,9 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'keeper volume',
     'definition',
     'jobs recipes state steps',
+    '.',
     'databases',
-    'postgresql',
-    '. versions',
+    'postgresql versions',
   ],
   status: ['.', 'resilience', 'standby'],
   simulator: [

@@ -1,4 +1,5 @@
 /** What `redis setup` and `mariadb setup` ask the members about their servers. The answer is declared in `procedures/src/database-task.ts`. */
+import { coreDatabaseNames } from '@systole/cib';
 import { Type } from 'typebox';
 import { strictObject } from './strict-object.ts';
 
@@ -7,7 +8,7 @@ export interface DatabaseSurveyRequest {
   readonly id: string;
   /** The members that answer. */
   readonly nodes: readonly string[];
-  readonly kind: 'redis' | 'mariadb';
+  readonly kind: (typeof coreDatabaseNames)[number];
   /** The ID of the primitive, which need not exist yet. */
   readonly resource: string;
   /** Its parameters. Each member fills in those that describe the distribution's layout. */
@@ -21,7 +22,7 @@ const text = Type.String({ maxLength: 4096 });
 export const databaseSurveySchema = strictObject({
   id: Type.String({ maxLength: 64 }),
   nodes: Type.Array(text, { maxItems: 256 }),
-  kind: Type.Enum(['redis', 'mariadb']),
+  kind: Type.Enum(coreDatabaseNames),
   resource: Type.String({ pattern: '^\\w[^/\\s]{0,199}$' }),
   parameters: Type.Record(Type.String(), text),
   isRehearsal: Type.Optional(Type.Boolean()),

@@ -181,7 +181,15 @@ export {
 } from './configuration/recovery-class.ts';
 export { type FastFailover, fastFailoverMinMs } from './configuration/fast-failover.ts';
 export * from './model/leases.ts';
-export { type AgentTraits, defaultProvider, isBundled, publishesScore, traitsOf } from '@systole/ra/traits';
+export {
+  type AgentTraits,
+  coreDatabaseNames,
+  type DatabaseName,
+  defaultProvider,
+  isBundled,
+  publishesScore,
+  traitsOf,
+} from '@systole/ra/traits';
 export { isServiceManaged, serviceFlags } from './configuration/service-flags.ts';
 export { statesIn } from './configuration/agent-state.ts';
 export * from './configuration/floating-addresses.ts';

@@ -1,6 +1,5 @@
 /** The input and the result of the task with which a node prepares itself for a database. Neither has a secret. */
-
-type PreparedKind = 'postgresql' | 'mariadb' | 'redis';
+import type { DatabaseName } from '@systole/cib';
 
 /**
  * `probe` and `start` precede that action of the agent. `standby` and `primary` are the roles of a server that the cluster runs on the node.
@@ -17,7 +16,7 @@ export interface Rotation {
 }
 
 export interface Preparation {
-  readonly kind: PreparedKind;
+  readonly kind: DatabaseName;
   readonly service: string;
   /** The primitive. */
   readonly resource: string;

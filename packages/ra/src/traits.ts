@@ -1,13 +1,20 @@
 /** What is known about OCF agents. Other packages decide by these traits, and never by an agent's name. */
 import type { AgentName } from './agent-name.ts';
 
+/** The databases whose agents use the replication core. The compiler lists the tables in which a new one needs a row. */
+export const coreDatabaseNames = ['mariadb', 'redis'] as const;
+export const databaseNames = ['postgresql', ...coreDatabaseNames] as const;
+
+/** The value of the option `database`. */
+export type DatabaseName = (typeof databaseNames)[number];
+
 export interface AgentTraits {
   /** `data`: a second copy can corrupt it. `none`: a second copy is harmless. Absent if that is unknown. */
   readonly state?: 'data' | 'none';
   /** The feature of Systole that a bundled agent implements. */
   readonly feature?: 'address' | 'command' | 'compose' | 'job' | 'load-balancer' | 'node-check' | 'notify' | 'volume';
   /** The replicated database that a bundled agent runs, and the name of its server in messages. */
-  readonly database?: { readonly kind: 'mariadb' | 'postgresql' | 'redis'; readonly title: string };
+  readonly database?: { readonly kind: DatabaseName; readonly title: string };
   /** Its elections and copies follow `replication/`, which needs to be notified of every step. */
   readonly usesReplicationCore?: true;
   /** It runs a program of the operator's, about whose data the agent says nothing. */

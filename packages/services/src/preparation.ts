@@ -20,6 +20,7 @@ import {
 } from '@systole/cib';
 import { byCodeUnit, defined, exitCode } from '@systole/kernel';
 import type { Preparation, PreparationMoment, Prepared, Rotation } from '@systole/procedures/preparation-task';
+import { databaseKinds } from './databases/kinds.ts';
 
 export type PreparedDatabase = Pick<
   Preparation,
@@ -72,9 +73,10 @@ function findDatabases(configuration: Configuration): readonly PreparedDatabase[
     if (top?.kind !== 'clone' || service === undefined) return [];
     const meta = unconditionalValues(allPrimitives([top]).find(({ id }) => id === resource)?.meta ?? []);
     // The operator has set up such a server, and the cluster has no password for it.
-    if (kind === 'postgresql' ? 'rep_mode' in parameters : !parameters['credentials']) return [];
+    const { foreignParameter, addressParameter = '' } = databaseKinds[kind];
+    if (foreignParameter === undefined ? !parameters['credentials'] : foreignParameter in parameters) return [];
     const vip = allPrimitives(configuration.resources).find(({ id }) => id === service.addresses[0]?.id);
-    const address = parameters['master_ip'] ?? unconditionalValues(vip?.parameters ?? []).get('ip');
+    const address = parameters[addressParameter] ?? unconditionalValues(vip?.parameters ?? []).get('ip');
     const rotation = parseRotation(unconditionalValues(top.meta).get(rotationMetaName));
     const databases = wordsIn(meta.get('databases')).filter(isApplicationName);
     const clients = (databases.length > 0 ? servicesOfConfiguration(configuration) : []).flatMap(({ needs, servers }) =>
@@ -164,7 +166,7 @@ function preparationAt(
 export const mayPrepare = ({ configuration }: Cib, self: string, { isManaged }: PreparedDatabase): boolean =>
   isManaged && parseBoolean(attributeOf(configuration, self, 'maintenance') ?? '') !== true;
 
-/** The preparation that precedes an action of the agent. PostgreSQL's probe would take the package's server for a second primary. */
+/** The preparation that precedes an action of the agent. */
 export function preparationBefore(
   cib: Cib,
   self: string,
@@ -172,9 +174,10 @@ export function preparationBefore(
   action: string,
 ): Preparation | undefined {
   const { kind, parameters } = database;
-  if (kind === 'postgresql' && !wordsIn(parameters['node_list']).includes(self)) return undefined;
+  const { nodesParameter, isPreparedForProbe } = databaseKinds[kind];
+  if (nodesParameter !== undefined && !wordsIn(parameters[nodesParameter]).includes(self)) return undefined;
   if (action === 'start') return preparationAt(cib, self, database, 'start');
-  const isProbed = action === 'monitor' && kind === 'postgresql' && mayPrepare(cib, self, database);
+  const isProbed = action === 'monitor' && isPreparedForProbe === true && mayPrepare(cib, self, database);
   return isProbed ? preparationAt(cib, self, database, 'probe') : undefined;
 }
 

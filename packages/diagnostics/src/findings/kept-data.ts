@@ -1,6 +1,6 @@
 /** Reports the data that a database agent has kept instead of overwriting it. Its node attribute is `BYTES:PATH[:PATH...]`. */
 import type { StatusFinding } from '@systole/api';
-import { allPrimitives, type Cib, traitsOf, unconditionalValues } from '@systole/cib';
+import { allPrimitives, type Cib, coreDatabaseNames, traitsOf, unconditionalValues } from '@systole/cib';
 import { printable, sh } from '@systole/kernel';
 
 /** @param advice Precedes the command that deletes the data. */
@@ -26,17 +26,17 @@ export function keptDataFindings(
   ];
 }
 
+const codes: Readonly<Record<(typeof coreDatabaseNames)[number], string>> = {
+  mariadb: 'mariadb.keptData',
+  redis: 'redis.keptData',
+};
+
 export const databaseFindings = ({ configuration, status }: Cib): readonly StatusFinding[] =>
-  allPrimitives(configuration.resources)
-    .filter(({ agent }) => traitsOf(agent).usesReplicationCore)
-    .flatMap(({ id: resource, agent }) =>
-      status.nodes.flatMap(({ id, name: node = id, transientAttributes }) => {
-        const attribute = unconditionalValues(transientAttributes).get(`${resource}-kept`);
-        return keptDataFindings(
-          traitsOf(agent).database?.kind === 'redis' ? 'redis.keptData' : 'mariadb.keptData',
-          { resource, node },
-          attribute,
-          'if you do not need the data',
-        );
-      }),
-    );
+  allPrimitives(configuration.resources).flatMap(({ id: resource, agent }) => {
+    const kind = coreDatabaseNames.find((one) => one === traitsOf(agent).database?.kind);
+    if (kind === undefined) return [];
+    return status.nodes.flatMap(({ id, name: node = id, transientAttributes }) => {
+      const attribute = unconditionalValues(transientAttributes).get(`${resource}-kept`);
+      return keptDataFindings(codes[kind], { resource, node }, attribute, 'if you do not need the data');
+    });
+  });

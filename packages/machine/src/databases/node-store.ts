@@ -2,9 +2,11 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { isIP } from 'node:net';
 import type { Client } from '@systole/api';
+import { invariant } from '@systole/kernel';
 import { readIfPresent } from '@systole/linux/system/optional-file';
 import { replaceFile } from '@systole/linux/system/replace-file';
 import type { Preparation } from '@systole/procedures/preparation-task';
+import { databaseKinds } from '@systole/services/databases/kinds';
 import { loginDirectory, loginFile } from '@systole/services/preparation';
 import { credentialsOf, provideParent, readSecrets, storeSecrets } from './credentials.ts';
 import type { Application } from './node-driver.ts';
@@ -13,9 +15,9 @@ import { readSharedState, removeSharedState, storeSharedState } from './shared-s
 
 /** The scheme of a client's URL, and the port. A node without a server must know them too. */
 function endpointOf({ kind, parameters }: Preparation): readonly [string, string] {
-  return kind === 'postgresql'
-    ? ['postgresql', parameters['pgport'] ?? '5432']
-    : ['mysql', parameters['port'] ?? '3306'];
+  const endpoint = databaseKinds[kind].endpointOf?.(parameters);
+  invariant(endpoint !== undefined, 'only a kind with the option databases has logins');
+  return endpoint;
 }
 
 function loginText(preparation: Preparation, { name, password }: Application): string {

@@ -2,10 +2,10 @@
 import { rmSync, statfsSync } from 'node:fs';
 import type { Client, DatabaseSurveyRequest, ReplicationLogin } from '@systole/api';
 import { defined, SystoleError } from '@systole/kernel';
-import type { DatabaseAnswer, DatabaseServer, ServerHandover } from '@systole/procedures/database-task';
+import type { DatabaseAnswer, DatabaseKind, DatabaseServer, ServerHandover } from '@systole/procedures/database-task';
 import type { Preparation } from '@systole/procedures/preparation-task';
 import type { DatabaseTask } from '@systole/procedures/task';
-import { databaseKinds } from '@systole/services/databases/kinds';
+import { databaseKinds, type Parameters } from '@systole/services/databases/kinds';
 import { runFileSync } from '../system/run-file.ts';
 import { coreDriver } from './core-driver.ts';
 import { credentialsOf, fingerprintOf, newSecrets, readSecrets, storeSecrets } from './credentials.ts';
@@ -19,8 +19,14 @@ import { localRedis } from './redis.ts';
 import { readSharedState, removeSharedState } from './shared-state.ts';
 import { maskUnits, stopUnits, systemctl, unitState, unmaskedCompanions } from './units.ts';
 
-const find = async ({ kind, parameters }: DatabaseServer): Promise<LocalDatabase | undefined> =>
-  kind === 'redis' ? await localRedis(parameters) : await localMariadb(parameters);
+/** Each finds the server that is installed on this machine, if any. */
+const inspections: Readonly<Record<DatabaseKind, (parameters: Parameters) => Promise<LocalDatabase | undefined>>> = {
+  mariadb: localMariadb,
+  redis: localRedis,
+};
+
+const find = ({ kind, parameters }: DatabaseServer): Promise<LocalDatabase | undefined> =>
+  inspections[kind](parameters);
 
 type Described = Pick<Preparation, 'kind' | 'resource' | 'parameters'>;
 

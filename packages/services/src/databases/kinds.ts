@@ -1,4 +1,7 @@
 /** The kinds of databases. A new kind needs a row here, a driver for its agent, and the inspection of its server in `machine`. */
+import { type DatabaseName, databaseNames } from '@systole/ra/traits';
+
+export { type DatabaseName, databaseNames };
 
 export type Parameters = Readonly<Record<string, string>>;
 
@@ -37,8 +40,12 @@ export interface KindDescription {
   readonly policies: Parameters;
   /** The address starts after the promotion, which disconnects all clients. */
   readonly awaitsPromotion: boolean;
+  /** Its probe would take the package's server for a second primary, so a new node is prepared before that. */
+  readonly isPreparedForProbe?: true;
   /** Its setup rehearses on a temporary server. */
   readonly isRehearsed: boolean;
+  /** The scheme of an application's URL, and the server's port. Only a kind with the option `databases` has them. */
+  readonly endpointOf?: (parameters: Parameters) => readonly [scheme: string, port: string];
   /** The path of the settings that must be the same on all nodes. */
   readonly settingsOf: (parameters: Parameters) => string;
 }
@@ -86,7 +93,9 @@ const postgresql: KindDescription = {
   timeouts: { start: 60, stop: 60, promote: 3600, demote: 60, notify: 60, monitor: 60, monitorPromoted: 60 },
   policies: { priority: '10', 'self-healing': 'true' },
   awaitsPromotion: false,
+  isPreparedForProbe: true,
   isRehearsed: false,
+  endpointOf: ({ pgport = '5432' }) => ['postgresql', pgport],
   settingsOf: ({ config, pgdata = '' }) => config?.replace(/\/[^/]*$/u, '') ?? pgdata,
 };
 
@@ -102,6 +111,7 @@ const mariadb: KindDescription = {
   policies: { priority: '10' },
   awaitsPromotion: true,
   isRehearsed: true,
+  endpointOf: ({ port = '3306' }) => ['mysql', port],
   settingsOf: ({ config = '/etc/mysql/mariadb.conf.d' }) => config,
 };
 
@@ -124,11 +134,6 @@ const redis: KindDescription = {
   isRehearsed: false,
   settingsOf: ({ config = '/etc/redis/redis.conf' }) => config,
 };
-
-export const databaseNames = ['postgresql', 'mariadb', 'redis'] as const;
-
-/** The value of the option `database`. */
-export type DatabaseName = (typeof databaseNames)[number];
 
 export const databaseKinds: Readonly<Record<DatabaseName, KindDescription>> = { postgresql, mariadb, redis };
 
