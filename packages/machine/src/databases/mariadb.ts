@@ -15,6 +15,7 @@ import type { LocalDatabase } from './local-database.ts';
 import { provideApplication } from './mariadb-applications.ts';
 import { MariadbClient } from './mariadb-client.ts';
 import { installFiles, restoreFiles, sharedFiles } from './mariadb-option-files.ts';
+import { unitState } from './units.ts';
 
 const pollMs = 50;
 /** Crash recovery of a large database. */
@@ -93,10 +94,11 @@ export async function localMariadb(given: LocalDatabase['parameters']): Promise<
   const layout = layoutOf(options);
   const server = new MariadbClient(settings, layout);
   const isRunning = (): Promise<boolean> => isListening(layout.socket);
+  const unit = settings.config === undefined ? 'mariadb' : undefined;
   return {
     parameters: { port: given['port'] ?? String(layout.port) },
     user: settings.user,
-    unit: settings.config === undefined ? 'mariadb' : undefined,
+    unit,
     companions: settings.config === undefined ? companions : [],
     dataDirectory: layout.directory,
     isRunning,
@@ -106,7 +108,7 @@ export async function localMariadb(given: LocalDatabase['parameters']): Promise<
         (name) => `the account ${name}`,
       ),
     ],
-    inspect: async () => ({
+    inspect: async (hasCredentials) => ({
       release: `MariaDB ${seriesOf(version)}`,
       paths: { datadir: layout.directory },
       ...checkMariadb({
@@ -115,6 +117,7 @@ export async function localMariadb(given: LocalDatabase['parameters']): Promise<
         options,
         running: (await isRunning()) ? (server.refusal() ?? inspectRunning(server, layout)) : undefined,
         hasData: databasesIn(layout).length > 0,
+        isFormerMember: hasCredentials && unitState(unit) === 'masked',
       }),
     }),
     rehearse: async () => {

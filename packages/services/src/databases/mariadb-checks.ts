@@ -34,6 +34,8 @@ export interface MariadbFacts {
   /** Why it refuses the login, if it does. Undefined if it is stopped. */
   readonly running: RunningMariadb | string | undefined;
   readonly hasData: boolean;
+  /** It has this database's credentials, and its unit is still masked, so it has not run outside the cluster since. */
+  readonly isFormerMember: boolean;
 }
 
 /** Earlier releases of these series cannot be told whether to roll back unconfirmed commits after a crash. */
@@ -118,7 +120,7 @@ function checkData(running: RunningMariadb, isOpened: boolean): DatabaseFacts['a
 }
 
 export function checkMariadb(facts: MariadbFacts): Pick<DatabaseFacts, 'problems' | 'asPrimary'> {
-  const { options, running, hasData } = facts;
+  const { options, running, hasData, isFormerMember } = facts;
   const isOpened = isLoopbackOnly(options);
   const data = typeof running === 'object' ? checkData(running, isOpened) : { problems: [], risks: [], warnings: [] };
   return {
@@ -133,7 +135,10 @@ export function checkMariadb(facts: MariadbFacts): Pick<DatabaseFacts, 'problems
       ],
       risks: [
         ...data.risks,
-        ...when(running === undefined && hasData, 'the server is stopped, so its tables cannot be checked'),
+        ...when(
+          running === undefined && hasData && !isFormerMember,
+          'the server is stopped, so its tables cannot be checked; start it',
+        ),
       ],
       warnings: [
         ...when(isOpened, `the server will listen on all addresses instead of ${options.get('bind-address')}`),

@@ -18,7 +18,14 @@ const withOptions = (...lines: readonly string[]) => ({ options: parseOptions(li
 const withServer = (facts: Partial<RunningMariadb>) => ({ running: { ...running, ...facts } });
 
 function verdict(facts: Partial<MariadbFacts>): string {
-  const fit = { version: '10.11.19', missingPrograms: [], ...withOptions(), running, hasData: true };
+  const fit = {
+    version: '10.11.19',
+    missingPrograms: [],
+    ...withOptions(),
+    running,
+    hasData: true,
+    isFormerMember: false,
+  };
   const { problems, asPrimary } = checkMariadb({ ...fit, ...facts });
   return Object.entries({ 'any server': problems, ...asPrimary })
     .flatMap(([level, texts]) => texts.map((text) => `${level}: ${text}`))
@@ -28,6 +35,7 @@ function verdict(facts: Partial<MariadbFacts>): string {
 test.each<[string, Partial<MariadbFacts>]>([
   ['a server with InnoDB tables', {}],
   ...['10.6.19', '10.11.9', '11.4.3', '11.8.1', '12.0.2'].map((version): [string, object] => [version, { version }]),
+  ['a stopped server of a removed service', { running: undefined, isFormerMember: true }],
   ['an empty server that is stopped', { running: undefined, hasData: false }],
   ['a wildcard address', withOptions('--bind_address=0.0.0.0')],
   [
