@@ -18,6 +18,7 @@ import type { ServiceRequest } from '../definition/request.ts';
 import { serviceNamed } from '../parts.ts';
 import type { DatabaseChange } from '../steps/databases.ts';
 import { admit } from './checks.ts';
+import { type Expecting, expecting } from './expected.ts';
 import { surveyNodes } from './nodes.ts';
 import type { ServicePlan } from './plan.ts';
 import { needQuorum, type Planner, type Planning } from './planner.ts';
@@ -52,6 +53,7 @@ function* withServers(planner: Planner, request: ServiceRequest, database: Datab
   return {
     ...request,
     definition: withNodes(definition, [primary.node, ...chosen]),
+    named: request.named.union(new Set(['data-from', 'standby'] as const)),
     installation: primary.server.parameters,
   };
 }
@@ -113,7 +115,7 @@ export function* planNewDatabase(planner: Planner, given: ServiceRequest, kind: 
   const created = { ...cib, configuration: onlyOn(configuration, [name, kind], primary) };
   const { tops, ids, addresses } = serviceNamed(configuration, name);
   const existing = unconditionalValues(cib.configuration.options);
-  const input: DatabaseChange = {
+  const input: DatabaseChange & Expecting = {
     name,
     resource: database.resource,
     primary,
@@ -127,6 +129,7 @@ export function* planNewDatabase(planner: Planner, given: ServiceRequest, kind: 
     },
     handovers: takeover.handovers,
     change: diff(created, complete),
+    ...expecting(planner, request, configuration),
   };
   const summary = `set up ${title} with the data on ${primary}, and a copy on ${listed(standbys)}`;
   const text = addedText(cib.configuration, configuration);

@@ -18,6 +18,7 @@ import { isSameIp } from '../definition/programs.ts';
 import type { ServiceRequest } from '../definition/request.ts';
 import type { DatabaseChange } from '../steps/databases.ts';
 import { admit } from './checks.ts';
+import { expecting } from './expected.ts';
 import { type ProcedureWork, type Report, type ServicePlan, unchanged } from './plan.ts';
 import { type ExistingService, needQuorum, type Planner, type Planning } from './planner.ts';
 import { inSequence, planSet } from './set.ts';
@@ -94,6 +95,8 @@ function planOf(
   const changes = changesOf(cib.configuration, after.configuration, name);
   const primary = primaryOf(status, resource) ?? status.node;
   const input: DatabaseChange = { name, resource, primary, handovers: [], ...members, change: diff(cib, after) };
+  const procedure = claim ?? databaseClaim(planner, input);
+  const expected = expecting(planner, request, after.configuration);
   const facts = { service: name, changed: true, changes };
   const summary = `change ${name}:${indented(changes.map(describeDifference))}`;
   return {
@@ -103,7 +106,7 @@ function planOf(
     announcement: `The command will ${summary}`,
     work: {
       type: 'procedure',
-      claim: claim ?? databaseClaim(planner, input),
+      claim: { ...procedure, input: { ...(procedure.input as object), ...expected } },
       report: {
         verb: 'changed',
         restored: ', and all changes were rolled back',

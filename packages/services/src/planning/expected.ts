@@ -25,9 +25,11 @@ export function expecting(
   { name, named, storage }: ServiceRequest,
   final: Configuration,
 ): Expecting {
-  // The cluster maintains the other records itself.
-  const keys = [...named].filter((key) => serviceOptions[key].isRecord !== true).concat(storage ? 'data' : []);
-  const definition = withOptions({}, withoutSecrets(definitionOf(final, name)), keys);
+  const actual = definitionOf(final, name);
+  // The cluster itself maintains the records of any service but a database.
+  const isStable = (key: OptionKey): boolean => actual.database !== undefined || serviceOptions[key].isRecord !== true;
+  const keys = [...named].filter(isStable).concat(storage ? 'data' : []);
+  const definition = withOptions({}, withoutSecrets(actual), keys);
   return isUpgraded ? { expected: { service: name, keys, definition } } : {};
 }
 

@@ -2,6 +2,7 @@
 import type { ServiceSurveyRequest, StatusReport } from '@systole/api';
 import { type Cib, copyRecordOf, emptyCib, withCopyRecord, withQuorum } from '@systole/cib';
 import type { DatabaseFacts } from '@systole/procedures/database-task';
+import { done } from '@systole/procedures/driven-steps';
 import type { ClusterSettings } from '@systole/procedures/host';
 import { type CopyState, statesOf, withCopyState } from '@systole/ra/copy-record';
 import { describe, expect, test } from 'vitest';
@@ -12,6 +13,7 @@ import { type DatabaseName, databaseNames, postgresqlPaths } from '../../src/dat
 import { nodesOf } from '../../src/definition/database-layout.ts';
 import { databaseNamed } from '../../src/definition/database.ts';
 import type { Definition } from '../../src/definition/options.ts';
+import { verifiedKinds } from '../../src/execution/verified-kinds.ts';
 import type { ServiceCommand } from '../../src/planning/command.ts';
 import { planCommand } from '../../src/planning/plan-command.ts';
 import type { ServicePlan } from '../../src/planning/plan.ts';
@@ -94,6 +96,13 @@ function executed(cib: Cib, plan: ServicePlan): Cib {
   );
 }
 
+/** What the last step of the procedure decides if it finds this CIB. */
+function verdictOn(cib: Cib, plan: ServicePlan): unknown {
+  const { kind, input } = claimOf(plan);
+  const last = verifiedKinds.stepsOf(kind, input, 'n1')?.at(-1);
+  return last?.isVerdict === true && 'decide' in last ? last.decide({ cib } as never) : expect.unreachable();
+}
+
 const setup = (cib: Cib, kind: DatabaseName, line: string): ServiceCommand =>
   setupCommand(cib, ['n1', kind], line.split(' ').filter(Boolean));
 
@@ -122,6 +131,23 @@ describe.for(databaseNames)('%s', (kind) => {
     const cib = executed(empty, change(empty, '--ip 10.0.0.9', { servers: { n2: data } }));
     expect(nodesAfter(cib, kind)).toEqual(['n2', 'n1', 'n3']);
     expect(copyRecordOf(cib, `${kind}-server`).requests).toMatchObject({ n2: 'promote' });
+  });
+
+  test('is compared with its definition when it has been added', () => {
+    const plan = change(empty, '--ip 10.0.0.9', {});
+    expect(verdictOn(executed(empty, plan), plan)).toEqual(done);
+    expect(verdictOn(existing(kind), plan)).toMatchObject({ cause: expect.stringContaining('--standby: n2, n3 → n2') });
+  });
+
+  test.for([
+    ['', '--standby n2 --standby n3', '--standby'],
+    ['', '--strict', '--strict'],
+    ...(kind === 'mariadb' ? [] : [['--no-tls', '--tls', '--tls'] as const]),
+  ] as const)('is compared with its definition after a change: %s %s', ([options, line, flag]) => {
+    const before = existing(kind, options);
+    const plan = change(before, line);
+    expect(verdictOn(executed(before, plan), plan)).toEqual(done);
+    expect(verdictOn(before, plan)).toMatchObject({ code: 'conflict', cause: expect.stringContaining(flag) });
   });
 
   test('does not replace the data of a standby', () => {
