@@ -21,7 +21,14 @@ export type { Edit, Json } from './changes/edit.ts';
 export { changedElements } from './changes/changed-elements.ts';
 export { cibDigest, md5 } from './changes/digest.ts';
 export { originOf, mayWriteAgentState, type Origin, type ProcedureRun, type ServiceOrigin } from './changes/origin.ts';
-export { isCheckFailure, isCheckTimeout, reasonCodeName, reasonCodeOf, reasonCodes } from './model/reason-code.ts';
+export {
+  isCheckFailure,
+  isCheckTimeout,
+  reasonCodeName,
+  reasonCodeOf,
+  reasonCodes,
+  recordsRefusedStop,
+} from './model/reason-code.ts';
 export { digestOf, digestOfPairs, digestWithout, operationDigest } from './changes/parameter-digest.ts';
 export {
   type Author,

@@ -95,8 +95,16 @@ export function describeOutcome({ exitCode, status, exitReason }: AgentResult): 
   return exitReason === undefined || exitReason === '' ? outcome : `${outcome} (${printable(exitReason)})`;
 }
 
-/** Whether a failed stop has left the service running on purpose, because of unsaved data. `stop_refused` in `ocf.sh` reports it. */
-export const isRefusedStop = (exitReason = ''): boolean => exitReason.startsWith('refused to stop: ');
+/** The reason code of a failed stop that has left the service running on purpose, because of unsaved data. */
+export const stopRefusedCode = 'stop-refused';
+
+/** The agent API also lets an agent report a refused stop without the code, by beginning its exit reason with a marker. */
+export const impliedReasonCode = (exitReason = ''): string | undefined =>
+  exitReason.startsWith('refused to stop: ') ? stopRefusedCode : undefined;
+
+export const isRefusedStop = ({ reasonCode, exitReason }: Partial<AgentResult> = {}): boolean =>
+  // The exit reason counts only for feature set 16, whose nodes record no code for a refusal.
+  reasonCode === stopRefusedCode || impliedReasonCode(exitReason) === stopRefusedCode;
 
 /** The cause, if a degraded monitor reports that its service is failing requests although a recovery would not help. */
 export const unavailableCause = (exitReason: string): string | undefined =>

@@ -36,11 +36,6 @@ unavailable() {
 	reason "unavailable: $*"
 }
 
-# Reports from a failed stop that the service keeps running, because it has unsaved data. It is then blocked, and its node is not fenced.
-stop_refused() {
-	reason "refused to stop: $*"
-}
-
 # Reports from a successful stop that the service had to be killed. The command that asked for the stop then fails.
 forced_stop() {
 	reason "forced stop: $*"

@@ -1,5 +1,5 @@
 /** Derives an operation's result from the finished process: its exit code, and its exit reason on standard error. */
-import { type AgentResult, type ProcessEnded, describeStuck, splitCodes } from '@systole/kernel';
+import { type AgentResult, type ProcessEnded, describeStuck, impliedReasonCode, splitCodes } from '@systole/kernel';
 import { executionStatus, exitCode, ocfExitCode } from './exit-code.ts';
 import type { LocatedAgent } from './places.ts';
 
@@ -11,7 +11,8 @@ export const exitReason = (stderr: string): string | undefined => reasonIn(stder
 export function reasonIn(stderr: string): Pick<AgentResult, 'exitReason' | 'reasonCode'> {
   const report = lastReason(stderr);
   if (report === undefined) return {};
-  const { text, codes: [reasonCode] = [] } = splitCodes(report);
+  const { text, codes } = splitCodes(report);
+  const reasonCode = impliedReasonCode(text) ?? codes?.[0];
   return { exitReason: text, ...(reasonCode !== undefined && { reasonCode }) };
 }
 

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { exitReason, ocfExitCode, operationResult } from '../src/index.ts';
+import { reasonIn } from '../src/result.ts';
 
 describe('exit codes', () => {
   test.for([
@@ -51,6 +52,12 @@ describe('exit reasons', () => {
   test('the last non-empty one is used, wherever it begins in its line', () => {
     expect(exitReason('ocf-exit-reason:first\nx ocf-exit-reason:second\nlog\nocf-exit-reason:\n')).toBe('second');
     expect(exitReason('only a log line\n')).toBeUndefined();
+  });
+
+  test('an agent refuses a stop with the code, or with the marker', () => {
+    const reasons = ['no space [code=stop-refused]', 'refused to stop: no space [code=full]', 'no space'];
+    const codes = reasons.map((text) => reasonIn(`ocf-exit-reason:${text}`).reasonCode);
+    expect(codes).toEqual(['stop-refused', 'stop-refused', undefined]);
   });
 });
 

@@ -1,4 +1,5 @@
 /** The code of an operation's exit reason, which its record keeps among the `other` attributes. */
+import { defined, isRefusedStop } from '@systole/kernel';
 import type { OperationRecord } from './status.ts';
 
 export const reasonCodeName = 'systole-reason';
@@ -30,6 +31,10 @@ export const reasonCodes = {
 } as const;
 
 export const reasonCodeOf = ({ other }: OperationRecord): string | undefined => other?.[reasonCodeName];
+
+export const recordsRefusedStop = (record: OperationRecord): boolean =>
+  record.operation === 'stop' &&
+  isRefusedStop(defined({ reasonCode: reasonCodeOf(record), exitReason: record.exitReason }));
 
 export const isCheckTimeout = (code: string | undefined): boolean =>
   code === reasonCodes.checkTimedOut || code === reasonCodes.backendHung || code === reasonCodes.notAnswering;

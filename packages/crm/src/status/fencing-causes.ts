@@ -9,8 +9,9 @@ import {
   type NodeState,
   type OperationRecord,
   whyNotFenced,
+  recordsRefusedStop,
 } from '@systole/cib';
-import { describeOutcome, isRefusedStop } from '@systole/kernel';
+import { describeOutcome } from '@systole/kernel';
 import { nodeState, transientAttributes } from './node-state.ts';
 import { lastFailureId } from './operations.ts';
 
@@ -67,7 +68,7 @@ export function fencingCause(cib: Cib, node: string, at: number, reason = 'its s
 function newestFailure({ history }: NodeState, mayBeCause: (resource: string) => boolean) {
   const failures = history.flatMap(({ id: resource, operations }) => {
     const record = operations.find(({ id }) => id === lastFailureId(resource));
-    if (record === undefined || isRefusedStop(record.exitReason) || !mayBeCause(resource)) return [];
+    if (record === undefined || recordsRefusedStop(record) || !mayBeCause(resource)) return [];
     return { resource, operation: record.operation, record };
   });
   const stops = failures.filter(({ operation }) => operation === 'stop');

@@ -11,15 +11,13 @@ import {
   type NodeState,
   type OperationRecord,
   parseScore,
+  recordsRefusedStop,
   startCallsName,
   unconditionalValues,
 } from '@systole/cib';
-import { exitCode, isRefusedStop } from '@systole/kernel';
+import { exitCode } from '@systole/kernel';
 import { nodeState, transientAttributes, withAttributes } from './node-state.ts';
 import { lastFailureId, type ResultOnNode, withResult } from './operations.ts';
-
-const isRefusal = ({ operation, exitReason }: OperationRecord): boolean =>
-  operation === 'stop' && isRefusedStop(exitReason);
 
 /** A probe is recorded as a failure whenever it finds the resource running. */
 const foundRunning = ({ operation, intervalMs, exitCode: code }: OperationRecord): boolean =>
@@ -32,10 +30,10 @@ const foundRunning = ({ operation, intervalMs, exitCode: code }: OperationRecord
  * would be repeated forever. `cib` does not contain the result yet.
  */
 export function isRefusedWhileWorking(cib: Cib, { node, resource, record, hasSucceeded }: ResultOnNode): boolean {
-  if (hasSucceeded || !isRefusal(record) || stopCount(cib, node, resource) >= INFINITY) return false;
+  if (hasSucceeded || !recordsRefusedStop(record) || stopCount(cib, node, resource) >= INFINITY) return false;
   const history = nodeState(cib, node)?.history.find(({ id }) => id === resource);
   const failure = history?.operations.find(({ id }) => id === lastFailureId(resource));
-  if (failure === undefined || foundRunning(failure) || isRefusal(failure)) return true;
+  if (failure === undefined || foundRunning(failure) || recordsRefusedStop(failure)) return true;
   return failure.callId < Number(record.other?.[startCallsName]?.split('-')[0]);
 }
 

@@ -306,7 +306,7 @@ function nextStep(
   const hasCause = failures.some(({ cause }) => cause !== undefined);
   const log = logCommand(name, rows[0] ?? {});
   if (state === 'down' && isUnmanaged(rows)) return `Start it manually, or run: ${sh`systole resource manage ${name}`}`;
-  if (!isBlocked && state === 'up' && failures.some(({ result }) => isRefusedStop(result?.exitReason)))
+  if (!isBlocked && state === 'up' && failures.some(({ result }) => isRefusedStop(result)))
     return `Fix this on ${where}. To repeat the stop, if the configuration still requires it, run: ${command}`;
   if (
     !isBlocked &&
@@ -326,7 +326,7 @@ function nextStep(
     return `Fix it on ${where}, or move it away: ${names.isOfService(top) ? commandFor(names, 'move', top) : sh`systole resource ban ${top} ${where}`}`;
   if (isOver && !failures.some(isBan)) return `To clear this warning, run: ${command}`;
   // A server that has refused to stop has unsaved data, which a manual stop would lose.
-  if (isBlocked && failures.some(({ operation, result }) => operation === 'stop' && !isRefusedStop(result?.exitReason)))
+  if (isBlocked && failures.some(({ operation, result }) => operation === 'stop' && !isRefusedStop(result)))
     return `Fix this and stop it manually on ${where}, then run: ${command}`;
   if (hasCause) return `Fix this on ${where}, then run: ${command}`;
   return instruction(`find the cause with ${log}, fix it, then run: ${command}`);

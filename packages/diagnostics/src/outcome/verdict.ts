@@ -163,8 +163,7 @@ export const movesBegun = (before: Cib, after: Cib) =>
   );
 
 /** The program is still running, because a stop would have lost its data. */
-export const isRefusal = ({ operation, result }: FailureRow): boolean =>
-  operation === 'stop' && isRefusedStop(result?.exitReason);
+export const isRefusal = ({ operation, result }: FailureRow): boolean => operation === 'stop' && isRefusedStop(result);
 
 const headed = (headline: string, unmet: readonly string[]): Pick<Verdict, 'headline' | 'unmet'> =>
   unmet.length === 0 ? { unmet } : { headline, unmet };

@@ -1,6 +1,6 @@
 /** What a failure leads to: the response, how long it lasts, and where the resource may no longer run. */
-import { type OperationRecord, whyNotFenced } from '@systole/cib';
-import { executionStatus, exitCode as exit, isRefusedStop } from '@systole/kernel';
+import { type OperationRecord, recordsRefusedStop, whyNotFenced } from '@systole/cib';
+import { executionStatus, exitCode as exit } from '@systole/kernel';
 import { resolveOperation } from '../configuration/operations.ts';
 import type { Cause } from './cause.ts';
 import type { Ban, Failure, Node, RecordedFailure, Response } from './cluster-state.ts';
@@ -35,7 +35,7 @@ export function refusalByWorkingProgram(
   node: Node,
   record: OperationRecord,
 ): RecordedFailure | undefined {
-  if (record.operation !== 'stop' || !isRefusedStop(record.exitReason)) return undefined;
+  if (!recordsRefusedStop(record)) return undefined;
   const counts = failCountsOf(node, name, definition.settings.isUnique);
   if (counts.some(({ operation, count }) => operation === 'stop' && count > 0)) return undefined;
   return { response: 'resume', record, reason: { type: 'stopRefusedBy', resource: name } };
@@ -53,7 +53,7 @@ export function judgeFailure(
     operation: isProbe(record) ? 'probe' : record.operation,
   };
   const response = responseTo(observer, observed, node, record);
-  if (response === 'fence' && record.operation === 'stop' && isRefusedStop(record.exitReason))
+  if (response === 'fence' && recordsRefusedStop(record))
     return { response: 'block', record, reason, whyNotFenced: 'it would destroy the unsaved data' };
   if (response !== 'fence' || node.isUnclean || node.kind === 'guest') return { response, record, reason };
   const why = whyNotFenced(observer.fencingFailures, observed.name, node.name);

@@ -1,6 +1,5 @@
 /** Detects that a running copy no longer matches the resource's definition. */
-import type { OperationRecord } from '@systole/cib';
-import { isRefusedStop } from '@systole/kernel';
+import { type OperationRecord, recordsRefusedStop } from '@systole/cib';
 import { type History, isActiveRole, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
 import { isFailureRecord } from '../observe/records.ts';
 import { type Outlook, resourceParameters } from './agent-action.ts';
@@ -52,8 +51,7 @@ export function definitionChange(
   // The result of a demotion that is in progress will carry the digest to compare.
   if (history.observation.pending.some(({ operation }) => operation === 'demote')) return undefined;
   const records = history.observation.current.filter(
-    ({ intervalMs, operation, callId, exitReason }) =>
-      intervalMs === 0 && (configuring.has(operation) || isRefusedStop(exitReason)) && callId >= 0,
+    (one) => one.intervalMs === 0 && (configuring.has(one.operation) || recordsRefusedStop(one)) && one.callId >= 0,
   );
   // A failure record is kept after later successes, which supersede its digest.
   const changes = records

@@ -20,6 +20,8 @@ test('a stop that the service refuses to save its data blocks it instead of fenc
   const after = (exitReason: string) => next(cluster.editRecords('n1', 'web', () => ({ exitReason }))).changes;
   expect(after('the server is still running')).toEqual(['reboot n1', 'start web n2']);
   expect(after('refused to stop: the disk is full')).toEqual([]);
+  const coded = { exitReason: 'the disk is full', other: { 'systole-reason': 'stop-refused' } };
+  expect(next(cluster.editRecords('n1', 'web', () => coded)).changes).toEqual([]);
 });
 
 test('an expired shutdown lock keeps the history of its node', () => {

@@ -113,7 +113,7 @@ async function endServer(server: RedisServer): Promise<AgentAnswer> {
     return { code: exitCode.ok, reason: 'Redis did not shut down gracefully, and was killed' };
   return {
     code: exitCode.generic,
-    reason: `refused to stop: no other server has this data, and ${await server.saveFailure()}. Fix that, or run "kill -KILL ${pid}" to discard the data`,
+    reason: `refused to stop: no other server has this data, and ${await server.saveFailure()}. Fix that, or run "kill -KILL ${pid}" to discard the data [code=stop-refused]`,
   };
 }
 

@@ -151,7 +151,7 @@ export class Agents {
         const before = here();
         if (fault?.kind === 'refuses' && before !== undefined)
           return {
-            end: () => result(exitCode.generic, 'ocf-exit-reason:refused to stop: injected failure'),
+            end: () => result(exitCode.generic, 'ocf-exit-reason:the data cannot be saved [code=stop-refused]'),
             interrupt: nothing,
           };
         if (before !== undefined && before.state !== 'stopping') set('stopping', 'stop begins');
