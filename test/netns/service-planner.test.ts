@@ -1,6 +1,8 @@
 /** A stack file and the API on real daemons, which plan every change themselves. */
 import type { ServiceMatch } from '@systole/api';
 import { expect, test } from 'vitest';
+import { SystemdCluster } from '../lab/systemd-cluster.ts';
+import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { notHere, openCluster } from './cluster.ts';
 
@@ -70,5 +72,46 @@ test(
     await expect
       .poll(async () => (await lab.trySystole('n1', ['resilience'])).stdout, poll)
       .toMatch(/n3.*\/run\/worker|\/run\/worker.*n3/);
+  },
+);
+
+const units = String.raw`
+cd /etc/systemd/system
+for name in idle enabled wanted running; do
+  printf '%s\n' [Service] 'ExecStart=sleep infinity' [Install] WantedBy=multi-user.target >$name.service
+done
+systemctl daemon-reload`;
+
+test(
+  'a unit becomes a service while a node is down, unless that node could start a second copy',
+  { ...skipIf(notHere, needs('/lib/systemd/systemd').unmet), timeout: 500_000 },
+  async () => {
+    await using cluster = await SystemdCluster.open(await buildDebianPackage(), ['n1', 'n2']);
+    await cluster.onAll(units);
+    await cluster.form();
+    await cluster.configure('property fencing-enabled=false');
+    const published = async (): Promise<string> =>
+      (await cluster.trySh('n1', "systole node status-attr n2 show '#units-in-use'")).stdout;
+    const countOf = async (): Promise<number> => (await published()).split(' ').length;
+    await expect.poll(countOf, poll).toBeGreaterThan(20);
+    const before = await countOf();
+    await cluster.sh(
+      'n2',
+      'systemctl enable enabled; systemctl add-wants enabled.service wanted.service; systemctl start running',
+    );
+    await expect.poll(countOf, poll).toBeGreaterThanOrEqual(before + 3);
+    await cluster.sh('n2', 'systole --force cluster stop');
+
+    for (const unit of ['enabled', 'wanted', 'running'])
+      expect((await cluster.trySh('n1', `systole service add ${unit} --unit ${unit} --no-data`)).stdout).toContain(
+        `may start a second copy of ${unit}.service at boot; the unit was enabled`,
+      );
+    expect(await cluster.sh('n1', 'systole service add idle --unit idle --no-data')).toContain(
+      'n2 is offline, and will be checked when it returns',
+    );
+    await cluster.sh('n2', 'systole cluster start');
+    await cluster.hasJoined('n2');
+    await expect.poll(() => cluster.sh('n1', 'systole service list || true'), poll).toMatch(/idle +healthy/);
+    expect((await cluster.trySh('n2', 'systemctl is-active idle')).stdout.trim()).toBe('inactive');
   },
 );

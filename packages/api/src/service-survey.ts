@@ -98,6 +98,8 @@ export interface ServiceSurvey {
   readonly database?: object;
   /** With `storage`: the other members' addresses on the first link, by name. */
   readonly peers?: Readonly<Record<string, string>>;
+  /** With `unit` and `isFull`, for each offline member that this node has seen leave: whether it ran the unit then, or could start it by itself. */
+  readonly absentUsers?: Readonly<Record<string, boolean>>;
 }
 
 export interface ServiceListener {

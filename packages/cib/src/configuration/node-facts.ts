@@ -133,6 +133,8 @@ export const nodeFacts = {
   certificates: { name: '#certificates-', schema: json(areCertificates, 'list') },
   /** The result of the node's latest preparation for a database. */
   preparation: { name: '#prepared-', schema: json(isPreparationReport) },
+  /** Digests of the systemd units that the node is running, or may start by itself. */
+  unitsInUse: { name: '#units-in-use', schema: text },
   /** What only the node itself can know about its ability to take over. */
   readiness: { name: '#readiness', schema: json(isReadiness, 'short lists') },
   /** On the DC: the result of the latest standby checks. */

@@ -279,6 +279,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     ...restartChecks.periodicChecks,
     ...versions.periodicChecks,
     started.preparer.periodicCheck,
+    started.inventory.periodicCheck,
     ...certificateWatch({
       node,
       sockets: started.socketFinder,
@@ -309,6 +310,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   await selfFencing.begin(node, () => messaging.isQuorumHeldNow());
   history.begin();
   daemon.afterTurn(() => started.availability.update());
+  daemon.afterTurn(() => started.inventory.update());
   daemon.afterTurn(() => units.update());
   daemon.afterTurn(() => readiness.update());
   const stopChecks = runWhileNeeded(daemon, checks);

@@ -18,6 +18,7 @@ import { systemClock } from '@systole/linux/system/clock';
 import type { Logger } from '@systole/linux/system/log';
 import { strongRandom } from '@systole/linux/system/random';
 import { ServiceSurveyor } from '@systole/machine/survey/service-surveyor';
+import { UnitsInUse } from '@systole/machine/units/units-in-use';
 import { SocketFinder } from '@systole/machine/survey/socket-finder';
 import { TaskRunner } from '@systole/machine/task-runner';
 import { type ClusterKey, cryptoSeal } from '@systole/messaging';
@@ -63,6 +64,7 @@ import { VersionTransfer } from '../host/versions/version-transfer.ts';
 import { ownMetrics } from '../http/metrics.ts';
 import type { Storage } from './open-storage.ts';
 import { NodePreparer } from '../host/node-preparer.ts';
+import { UnitInventory } from '../host/readiness/unit-inventory.ts';
 import { publishVolumeSecret } from './volume-secret.ts';
 
 /** How long an overdue reset waits for its cause to reach the disk. A second copy is running meanwhile. */
@@ -291,6 +293,13 @@ export async function startNode(
       history.events.add({ at: systemClock.wall(), level, subsystem: 'node', event, text, fields });
     },
   });
+  const unitsInUse = new UnitsInUse();
+  const inventory: UnitInventory = new UnitInventory({
+    node,
+    list: () => unitsInUse.list(),
+    publish: (update) => daemon.request(update),
+    failed: (err) => log.warn({ event: 'readiness.failed', err }, 'could not list the units that are in use'),
+  });
   const daemon = new Daemon({
     beforeAction: (effect) => preparer.beforeAction(effect),
     clientProber,
@@ -322,6 +331,7 @@ export async function startNode(
         reloader,
         transfer,
         surveyor,
+        inventory,
         addressProber,
         tasks,
         answerConsole: (notice) => consolePeers.answer(notice),
@@ -389,6 +399,7 @@ export async function startNode(
     packages,
     tasks,
     preparer,
+    inventory,
     daemon,
     consolePeers,
     answers,

@@ -250,6 +250,7 @@ export class OneNode {
           addressProber: { test: () => Promise.resolve([]) },
           reloader: { reply: () => Promise.resolve(undefined) },
           transfer: { reply: () => Promise.resolve(undefined) },
+          inventory: { absentUsers: () => ({}) },
           surveyor: {
             storage: { reply: (_question, work) => work() },
             databases: { reply: (_question, work) => work() },

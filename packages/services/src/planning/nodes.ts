@@ -14,14 +14,37 @@ import { serviceNamed } from '../parts.ts';
 import type { Planner, Planning } from './planner.ts';
 import { anyProgram, survey } from './survey.ts';
 
+/** Whether an offline member was using the surveyed unit when it left. Undefined if no node knows. */
+function wasUsedOn(member: string, nodes: readonly SurveyedNode[]): boolean | undefined {
+  const answers = nodes.flatMap(({ absentUsers }) => absentUsers?.[member] ?? []);
+  return answers.length === 0 ? undefined : answers.includes(true);
+}
+
+/** Why this program cannot be added while the member is offline, if so. A command never starts by itself. */
+function whySecondCopy(
+  member: string,
+  { program, nodes }: Surveys['programs'][number],
+  current: Definition | undefined,
+): string | undefined {
+  if (program.kind === 'command' || programsOf(current ?? {}).some((one) => isSameProgram(one, program)))
+    return undefined;
+  const wasUsed = program.kind === 'unit' ? wasUsedOn(member, nodes) : undefined;
+  if (wasUsed === false) return undefined;
+  const evidence =
+    wasUsed === true ? '; the unit was enabled, running or referenced by another unit when that node left' : '';
+  return `may start a second copy of ${program.value} at boot${evidence}`;
+}
+
 /** Why a change cannot be made while this member is offline, if so. Anything else is checked when that member returns. */
-function whyNeeded(member: string, definition: Definition, current: Definition | undefined): string | undefined {
+function whyNeeded(
+  member: string,
+  programs: Surveys['programs'],
+  definition: Definition,
+  current: Definition | undefined,
+): string | undefined {
   if (definition.stateless) return undefined;
-  const known = programsOf(current ?? {});
-  const program = programsOf(definition).find(
-    (one) => one.kind !== 'command' && !known.some((other) => isSameProgram(one, other)),
-  );
-  if (program !== undefined) return `may start a second copy of ${program.value} at boot`;
+  const [secondCopy] = programs.flatMap((one) => whySecondCopy(member, one, current) ?? []);
+  if (secondCopy !== undefined) return secondCopy;
   if (current !== undefined || definition['local-data'] !== true) return undefined;
   if (definition['data-from'] === undefined) return 'may have the data; specify --data-from';
   return definition['data-from'] === member ? 'has the data' : undefined;
@@ -46,7 +69,7 @@ export function* surveyNodes(
   const canRun = (member: string): boolean => holders?.includes(member) ?? (home === undefined || member === home);
   const members = planner.status.nodes.filter((one) => one.kind === 'member' && canRun(one.name));
   planner.progress(`Checking ${members.map((one) => one.name).join(', ')} …`);
-  const [unchecked, postponed] = [new Set<string>(), new Set<string>()];
+  const [unchecked, offline] = [new Set<string>(), new Set<string>()];
   function* ask(question: ServiceSurveyRequest): Planning<readonly SurveyedNode[]> {
     const found = yield* survey({ ...question, isFull: true });
     const nodes = found.nodes.flatMap(({ installation, ...rest }) =>
@@ -54,11 +77,10 @@ export function* surveyNodes(
     );
     for (const { name: member, maintenance } of members) {
       const { reason } = found.missing.find(({ node }) => node === member) ?? {};
-      const risk = whyNeeded(member, definition, current);
       if (maintenance === true) unchecked.add(`${member} is in maintenance`);
       else if (nodes.some(({ node }) => node === member)) continue;
-      else if (reason === undefined && risk === undefined) postponed.add(member);
-      else unchecked.add(`${member} cannot be checked: ${reason ?? `it is offline, and ${risk}`}`);
+      else if (reason === undefined) offline.add(member);
+      else unchecked.add(`${member} cannot be checked: ${reason}`);
     }
     return nodes;
   }
@@ -86,6 +108,12 @@ export function* surveyNodes(
       isNew: isNew(ip),
       nodes: programs[index]?.nodes ?? (yield* ask({ name, ...anyProgram, address: ip })),
     });
+  const postponed: string[] = [];
+  for (const member of offline) {
+    const risk = whyNeeded(member, programs, definition, current);
+    if (risk === undefined) postponed.push(member);
+    else unchecked.add(`${member} cannot be checked: it is offline, and ${risk}`);
+  }
   return {
     request: {
       ...request,
@@ -94,7 +122,7 @@ export function* surveyNodes(
         programs.map(({ program }) => program),
       ),
     },
-    surveys: { programs, addresses, unchecked: [...unchecked], postponed: [...postponed] },
+    surveys: { programs, addresses, unchecked: [...unchecked], postponed },
   };
 }
 

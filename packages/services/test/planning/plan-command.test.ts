@@ -74,6 +74,18 @@ describe('while a node is down', () => {
     expect(messages).toContainEqual({ text: 'warning: n3 is offline, and will be checked when it returns' });
   });
 
+  describe.for([add('wiki --unit wiki --no-data'), set('shop --unit shop')])('$commandLine', (command) => {
+    test('does not wait if a node has seen it leave without using the unit', () => {
+      const { work } = planOf(cib, command, { absentUsers: { n2: { n3: false } } });
+      expect(JSON.stringify(work)).toContain('"name":"systole-unchecked","value":"n3"');
+    });
+
+    test('is refused if any node has seen it use the unit', () => {
+      const absentUsers = { n1: { n3: false }, n2: { n3: true } };
+      expect(() => planOf(cib, command, { absentUsers })).toThrow('the unit was enabled, running or referenced');
+    });
+  });
+
   test('a service that cannot run there gets no warning', () => {
     const { work, messages } = planOf(cib, add('queue --command queue --local-data --data-from n1'));
     expect(work).toBeDefined();

@@ -19,6 +19,8 @@ export function answered<Result>(steps: Planning<Result>, answer: (...args: Rout
 interface Circumstances {
   /** What each node reports about any program. */
   readonly found?: Partial<Installation>;
+  /** What each node, by name, remembers about the offline members' use of any unit. */
+  readonly absentUsers?: Readonly<Record<string, Readonly<Record<string, boolean>>>>;
   readonly isUpgraded?: boolean;
   /** Receives the requests that are made together. */
   readonly rounds?: (readonly RouteCall[])[];
@@ -29,7 +31,7 @@ interface Circumstances {
 export function plannedAll(
   cib: Cib,
   commands: readonly ServiceCommand[],
-  { found, isUpgraded = true, surveys = [], rounds = [] }: Circumstances = {},
+  { found, absentUsers = {}, isUpgraded = true, surveys = [], rounds = [] }: Circumstances = {},
 ): readonly Planned[] {
   const status = { ...factsOf(cib).report, node: 'n1', quorate: true, transition: { state: 'idle' } } as StatusReport;
   const online = status.nodes.filter(({ state }) => state === 'online');
@@ -39,7 +41,13 @@ export function plannedAll(
     if (route === 'getStatus') return status;
     if (route !== 'surveyService') return {};
     surveys.push(input as ServiceSurveyRequest);
-    return { parts: online.map(({ name }) => ({ node: name, service: node(name, found) })), missing: [] };
+    return {
+      parts: online.map(({ name }) => ({
+        node: name,
+        service: { ...node(name, found), absentUsers: absentUsers[name] },
+      })),
+      missing: [],
+    };
   };
   const planning = planCommands(commands, environment);
   let next = planning.next([]);

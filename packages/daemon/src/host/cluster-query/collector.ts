@@ -69,6 +69,7 @@ interface CollectorParts {
   readonly standbyChecks: { readonly reply: () => Promise<GatheredPart['standby']> };
   readonly surveyor: StorageSource &
     DatabaseSource & { readonly reply: (request: ServiceSurveyRequest) => Promise<ServiceSurvey> };
+  readonly inventory: { readonly absentUsers: (unit: string) => Readonly<Record<string, boolean>> };
   readonly reloader: { readonly reply: (request: ServiceReloadRequest) => Promise<GatheredPart['reload']> };
   readonly transfer: { readonly reply: (request: VersionPartRequest) => Promise<GatheredPart['versionPart']> };
   readonly addressProber: Pick<AddressProber, 'test'>;
@@ -86,6 +87,12 @@ async function probeTests({ node, addressProber }: CollectorParts): Promise<Pick
   const tests = await addressProber.test(isElsewhere);
   return { probes: tests.filter(({ resource }) => isElsewhere(resource)) };
 }
+
+const absentUsers = (
+  { inventory }: CollectorParts,
+  { unit, isFull }: ServiceSurveyRequest,
+): Pick<ServiceSurvey, 'absentUsers'> =>
+  unit === undefined || isFull !== true ? {} : { absentUsers: inventory.absentUsers(unit) };
 
 /** Returns the reply as compressed JSON in base64. */
 export async function collect(question: ClusterQuery, parts: CollectorParts): Promise<string> {
@@ -128,7 +135,9 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
         surveyDatabase(parts, question.request),
       ]).then(
         ([service, storage, postgresql, database]) =>
-          pack({ service: { ...service, ...storage, ...postgresql, ...database } }),
+          pack({
+            service: { ...service, ...storage, ...postgresql, ...database, ...absentUsers(parts, question.request) },
+          }),
         (error: unknown) => pack({ problem: (error as Error).message }),
       );
     case 'reload':
