@@ -1,7 +1,9 @@
 /** The shell, the API and the console report success only if a request was fulfilled, and stop no service that they were not asked to. */
 import { type ConfigurationText, consoleRoutes, type Plan, routes } from '@systole/api';
+import { commandRows } from '@systole/diagnostics/history/undo-candidates';
 import { expect, test } from 'vitest';
 import { linesToReplace } from '../../packages/console/page/model/form-lines.ts';
+import { configurationRows } from '../../packages/daemon/src/http/request/rollback.ts';
 import { configured } from '../../packages/diagnostics/test/support.ts';
 import { OperatedCluster } from './operated-cluster.ts';
 
@@ -170,4 +172,20 @@ test('a service without a running monitor is not healthy for long', async () => 
   cluster.nodes.run(20_000);
   expect(await cluster.shell('status simple')).toBe('exit status 1');
   expect(cluster.output.out).toMatch(/blind is not monitored.* 1 of 2 services healthy/);
+});
+
+test.for([
+  ['resource restart web', [], { result: 'succeeded' }],
+  ['resource restart web', ['n1', 'n2', 'n3'], { result: 'failed', failedOn: 'n1' }],
+  ['resource move web n2', [], { result: 'succeeded' }],
+  ['resource move web n2', ['n2'], { result: 'failed', cause: expect.stringContaining('web failed to start on n2') }],
+] as const)('"%s" is one entry with its outcome, if starts fail on %j', async ([line, failing, outcome]) => {
+  const cluster = await serving();
+  cluster.failsToStart = (_, node) => failing.some((one) => one === node);
+  await cluster.consoleOutcome({ lines: [line] });
+  const node = cluster.nodes.node('n1');
+  expect(node.cib.status.outcomes).toMatchObject([{ service: 'web', command: line, ...outcome }]);
+  expect(commandRows(configurationRows({ node })).filter(({ command }) => command?.includes('resource'))).toMatchObject([
+    { command: line, epochs: { length: 2 }, outcome: { result: outcome.result } },
+  ]);
 });

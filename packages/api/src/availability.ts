@@ -16,6 +16,8 @@ export interface RecordedOutage {
   readonly count?: number;
   /** The service was running, but clients could not connect. */
   readonly isUnreachable?: true;
+  /** It began while the service was meant to run. */
+  readonly isUnplanned?: true;
 }
 
 export interface Outage extends RecordedOutage {
@@ -28,8 +30,13 @@ export interface Outage extends RecordedOutage {
 export interface AvailabilityRecord {
   /** When the member was part of a quorate cluster. The record says nothing about other times. */
   readonly observed: readonly { readonly from: number; readonly to?: number }[];
+  /** One entry for each primitive, and one named `service:NAME` for each whole service. */
   readonly services: readonly {
     readonly name: string;
+    /** For a whole service: the primitives that it has had. */
+    readonly parts?: readonly string[];
+    /** The periods in which it was deleted for so long that they are not outages. */
+    readonly absences?: readonly Period[];
     readonly firstUp?: number;
     readonly deletedAt?: number;
     readonly outages: readonly RecordedOutage[];
@@ -49,6 +56,8 @@ export interface Availability {
   readonly downMs: number;
   readonly outages: readonly Outage[];
   readonly meanRepairMs?: number;
+  /** Present if the service no longer exists. The figures end then. */
+  readonly removedAt?: number;
 }
 
 export const outageCount = (outages: readonly Pick<Outage, 'count'>[]): number =>

@@ -2,7 +2,7 @@
  * Cluster history derived from the events of all nodes: a merged timeline, failovers with their phases, and resource
  * availability.
  */
-import type { CibVersion, Origin, ProcedureRun } from '@systole/cib';
+import type { CibVersion, Origin, ProcedureOutcome, ProcedureRun } from '@systole/cib';
 import type { Outage } from './availability.ts';
 import type { EventRow } from './status.ts';
 
@@ -51,6 +51,8 @@ export interface ConfigurationRow {
   readonly procedure?: ProcedureRun;
   /** Present if that procedure has added a service, and disabled its units. */
   readonly disabled?: DisabledUnits;
+  /** How the command has ended, if this change or the status tells. */
+  readonly outcome?: Pick<ProcedureOutcome, 'runId' | 'kind' | 'result' | 'cause'>;
 }
 
 export interface DisabledUnits {

@@ -1,5 +1,6 @@
-/** The outcome of the last procedure of each service and node. It is committed together with the end of the procedure. */
+/** The outcome of the last procedure, restart or move of each service and node. It is committed together with its end. */
 import { defined } from '@systole/kernel';
+import type { Change } from './changes/change.ts';
 import { servicesOfConfiguration } from './configuration/services.ts';
 import type { Cib } from './model/cib.ts';
 import type { Procedure, ProcedureOutcome, Status } from './model/status.ts';
@@ -14,6 +15,12 @@ const textLengthMax = 500;
 
 /** `now` is Unix time in milliseconds. */
 export type Ending = Pick<ProcedureOutcome, 'result' | 'cause' | 'reasonCode' | 'failedOn'> & { readonly now: number };
+
+/** The kinds of outcomes that no procedure has: the DC stores them when it finishes a pending operation. */
+export const operationKinds = { restart: 'resource-restart', move: 'resource-move' } as const;
+
+export const isOfOperation = ({ kind }: Pick<ProcedureOutcome, 'kind'>): boolean =>
+  kind === operationKinds.restart || kind === operationKinds.move;
 
 const shortened = (text: string): string => text.slice(0, textLengthMax).toWellFormed();
 
@@ -55,6 +62,17 @@ export function withOutcomes(cib: Cib, outcomes: readonly ProcedureOutcome[]): C
 
 export const outcomeOfRun = ({ outcomes }: Pick<Status, 'outcomes'>, runId: string): ProcedureOutcome | undefined =>
   outcomes?.find((one) => one.runId === runId);
+
+/** The outcome that a commit has stored, from the change that undoes the commit. */
+export function storedOutcome({ edits }: Change): ProcedureOutcome | undefined {
+  const listOf = (value: unknown): readonly ProcedureOutcome[] => [value ?? []].flat() as ProcedureOutcome[];
+  // The previous release edits the fields of an outcome one by one.
+  const own = edits.filter(({ path }) => path[0] === 'status' && path[1] === 'outcomes' && path.length <= 3);
+  return own.flatMap((edit) => {
+    if (edit.type !== 'set') return edit.type === 'remove' ? listOf(edit.value) : [];
+    return listOf(edit.before).filter(({ runId }) => !listOf(edit.after).some((one) => one.runId === runId));
+  })[0];
+}
 
 /** Records that no command has read the outcome of a run. */
 export const withUnreportedOutcome = (cib: Cib, runId: string): Cib =>

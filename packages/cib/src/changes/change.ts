@@ -120,13 +120,13 @@ function compare(path: Path, before: Json | undefined, after: Json | undefined, 
 
 /**
  * An agent's class, provider and type are compared as one value. Otherwise two concurrent changes of the agent could
- * merge into one that neither operator chose. So is a procedure, so that only the run that has the turn can update it, and a
- * record of current copies.
+ * merge into one that neither operator chose. So is a procedure, so that only the run that has the turn can update it, a
+ * record of current copies, and an outcome, which the history then has in full.
  */
 const isWhole = (path: Path): boolean =>
   path[0] === 'configuration'
     ? path.at(-1) === 'agent'
-    : isProcedurePath(path) || (path.length === 3 && path[1] === 'copies');
+    : isProcedurePath(path) || (path.length === 3 && (path[1] === 'copies' || path[1] === 'outcomes'));
 
 const isProcedurePath = (path: Path): boolean =>
   (path.length === 2 && path[1] === 'procedure') || (path.length === 3 && path[1] === 'concurrent');

@@ -80,7 +80,7 @@ export async function availability(context: Context, args: readonly string[]): P
         target === undefined ? '' : `target ${target} %`,
       ],
       ...rows.map((row, index) => [
-        row.resource,
+        row.removedAt === undefined ? row.resource : `${row.resource} (removed)`,
         row.measuredMs === 0 ? 'no data' : `${row.percent.toFixed(4)} %`,
         String(outageCount(row.outages)),
         formatSpan(row.downMs),

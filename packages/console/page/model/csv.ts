@@ -20,10 +20,10 @@ const answer = (isSo = false): string => (isSo ? 'yes' : 'no');
 export const summaryCsv = (rows: readonly Availability[], until: number): string =>
   csvOf([
     ['service', 'since', 'until', 'percent', 'outages', 'down_seconds', 'mean_repair_seconds', 'estimated'],
-    ...rows.map(({ resource, since, percent, measuredMs, outages, downMs, meanRepairMs }) => [
+    ...rows.map(({ resource, since, percent, measuredMs, outages, downMs, meanRepairMs, removedAt = until }) => [
       resource,
       iso(since),
-      iso(until),
+      iso(Math.min(until, removedAt)),
       measuredMs === 0 ? '' : percent,
       outageCount(outages),
       downMs / 1000,

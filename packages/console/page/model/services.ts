@@ -71,7 +71,7 @@ export function nextRunOf({ state, next, node }: JobRow, now: number): string {
 export const proceduresOf = ({ procedure, concurrent = {} }: ConsoleStatus) =>
   [procedure ?? [], Object.values(concurrent)].flat();
 
-const results = {
+export const resultStyles = {
   succeeded: ['ok', 'succeeded'],
   rolledBack: ['error', 'rolled back'],
   failed: ['error', 'failed'],
@@ -109,7 +109,7 @@ export function commandsOf(status: ConsoleStatus): readonly CommandRow[] {
   const ended = outcomes.flatMap(
     ({ runId, service, kind, command, user, endedAt, result, cause }): readonly CommandRow[] => {
       if (service === undefined || running.some((one) => one.service === service)) return [];
-      const [tone, word] = results[result];
+      const [tone, word] = resultStyles[result];
       const text = cause === undefined ? word : `${word}: ${cause}`;
       return [
         {

@@ -169,14 +169,20 @@ const verdictViews = {
 
 function Strip({ row, verdict, periods, unit, target, until }: StripProps): JSX.Element {
   const [isOpen, setIsOpen] = useState(false);
-  const { resource, percent, downMs, outages, since } = row;
+  const { resource, percent, downMs, outages, since, removedAt } = row;
   const [tone, label] = verdictViews[verdict];
-  const allowedMs = (Math.max(0, until - since) * (100 - target)) / 100;
+  const allowedMs = (Math.max(0, Math.min(until, removedAt ?? until) - since) * (100 - target)) / 100;
   const format = unit === 'hour' ? clockOf : dateOf;
   return (
     <li>
       <div class="split">
-        <a href={pathTo('resource', resource)}>{resource}</a>
+        {removedAt === undefined ? (
+          <a href={pathTo('resource', resource)}>{resource}</a>
+        ) : (
+          <span>
+            {resource} <small class="muted">removed {timeOf(removedAt, Date.now())}</small>
+          </span>
+        )}
         <strong>
           <StatusIcon tone={tone} />
           <span class="visually-hidden">{label}: </span> {row.measuredMs === 0 ? 'No data' : percentOf(percent)}

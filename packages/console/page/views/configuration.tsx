@@ -18,6 +18,7 @@ import { Card, PageHeader, Pending, usePaged } from '../components/layout.tsx';
 import { Command, Message } from '../components/text.tsx';
 import { timeOf } from '../format.ts';
 import { useConfigurationVersion, useQuery } from '../hooks.ts';
+import { resultStyles } from '../model/services.ts';
 import { updateQuery, urlOf } from '../router.ts';
 
 export function Configuration({ query }: { readonly query: URLSearchParams }): JSX.Element {
@@ -127,7 +128,7 @@ interface ChangeProps {
 }
 
 function Change({ change, isLinked, isLatest }: ChangeProps): JSX.Element {
-  const { at, user, command } = change;
+  const { at, user, command, outcome } = change;
   const [isOpen, setIsOpen] = useState(isLinked);
   const { now } = useCluster();
   return (
@@ -136,6 +137,9 @@ function Change({ change, isLinked, isLatest }: ChangeProps): JSX.Element {
         <summary>
           <time dateTime={new Date(at * 1000).toISOString()}>{timeOf(at * 1000, now)}</time> <strong>{user}</strong>{' '}
           {command ?? 'changed the configuration'}
+          {outcome !== undefined && outcome.result !== 'succeeded' && (
+            <strong>: {resultStyles[outcome.result][1]}</strong>
+          )}
         </summary>
         {isOpen && <ChangeDetails change={change} isLatest={isLatest} />}
       </details>
@@ -145,12 +149,17 @@ function Change({ change, isLinked, isLatest }: ChangeProps): JSX.Element {
 
 function ChangeDetails({ change, isLatest }: Omit<ChangeProps, 'isLinked'>): JSX.Element {
   const { epoch } = change.version;
-  const { epochs, undoEpoch, whyNoUndo } = change;
+  const { epochs, undoEpoch, whyNoUndo, outcome } = change;
   const what = undoEpoch < epoch - 1 ? 'this whole command' : 'this change';
   const query = useQuery<Difference>(urlOf(consoleRoutes.difference, { epoch, first: epochs[0] }));
   const { difference } = query.data ?? {};
   return (
     <div class="stack">
+      {outcome?.cause !== undefined && (
+        <p class="lines">
+          <Message text={outcome.cause} />
+        </p>
+      )}
       <Pending query={query} />
       {difference !== undefined && (difference === '' ? <p>No statement changed.</p> : <Diff text={difference} />)}
       {whyNoUndo === undefined ? (

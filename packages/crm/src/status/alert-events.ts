@@ -1,5 +1,5 @@
 /** Derives alert events from a delivered message and the CIB changes that it caused. */
-import { type Cib, factNamed, fencingFailuresAttribute, nodeFacts, outcomeOfRun, resourceIdOf } from '@systole/cib';
+import { type Cib, factNamed, fencingFailuresAttribute, nodeFacts, isOfOperation, outcomeOfRun, resourceIdOf } from '@systole/cib';
 import { exitCode } from '@systole/kernel';
 import type { AlertEvent } from '../contract/alert-event.ts';
 import type { DepartedMember } from '../contract/contract.ts';
@@ -95,7 +95,7 @@ function eventsOf({ from, position, message }: Delivery, part: number, before: C
     }
     case 'change':
       return (after.status.outcomes ?? [])
-        .filter(({ runId }) => outcomeOfRun(before.status, runId) === undefined)
+        .filter((outcome) => !isOfOperation(outcome) && outcomeOfRun(before.status, outcome.runId) === undefined)
         .map((outcome, index) => ({
           kind: 'procedure',
           id: idOf(position, from, index),

@@ -9,6 +9,7 @@ import { epoch } from '@systole/kernel';
 import { readClusterState, servicesIn } from '@systole/pe';
 import { progressOf } from '@systole/procedures/driven-record';
 import type { EventSource } from '@systole/status/change-times';
+import { configuredServices } from '@systole/status/configured-services';
 import { withoutEmptyProbes } from '@systole/status/empty-probes';
 import { clientOutages, isCutOffFromServer, withClientOutages } from '@systole/status/reachability';
 import type { StatusSources } from '@systole/status/status-sources';
@@ -43,8 +44,8 @@ export class AvailabilityRecorder {
   #cib: Cib | undefined;
   #timer: NodeJS.Timeout | undefined;
   #costMs = 0;
-  /** A crash loop ends with the passing of time, without a change to the CIB. */
-  #hasCrashLoop = false;
+  /** A crash loop ends, and a failing health check becomes an outage, without a change to the CIB. */
+  #dependsOnTime = false;
 
   constructor(sources: Sources, file: AvailabilityFile) {
     this.#sources = sources;
@@ -76,7 +77,7 @@ export class AvailabilityRecorder {
   }
 
   async current(): Promise<AvailabilityRecord> {
-    if (this.#hasCrashLoop) this.#enqueue();
+    if (this.#dependsOnTime) this.#enqueue();
     for (let left = this.#queue.length; left > 0; left--) {
       this.#evaluateNext();
       await nextTurn();
@@ -116,7 +117,7 @@ export class AvailabilityRecorder {
     this.#costMs = 0;
     await this.current();
     this.#timer = undefined;
-    if (this.#hasCrashLoop || this.#queue.length > 0) this.#schedule();
+    if (this.#dependsOnTime || this.#queue.length > 0) this.#schedule();
     if (this.#file.hasChanges) await this.#file.save(this.#sources.wall());
   }
 
@@ -124,14 +125,16 @@ export class AvailabilityRecorder {
     const snapshot = this.#queue.shift();
     if (snapshot === undefined) return;
     const { at, cib, events } = snapshot;
-    this.#hasCrashLoop = false;
+    this.#dependsOnTime = false;
     if (cib === undefined) return this.#file.ledger.suspend(at);
     const began = performance.now();
     try {
       const input = policyInput(withoutEmptyProbes(cib), true);
-      const services = servicesIn(readClusterState(input, { now: epoch(at), timeZone: this.#sources.timeZone }));
-      this.#file.ledger.observe(at, withClientOutages(cib, services), events, rolledBackSince(cib));
-      this.#hasCrashLoop = services.values().some(({ state }) => state === 'crash-loop');
+      const primitives = servicesIn(readClusterState(input, { now: epoch(at), timeZone: this.#sources.timeZone }));
+      const { services, isToleratingCheck } = configuredServices(cib, primitives, at);
+      const circumstances = { services, rolledBackSince: rolledBackSince(cib) };
+      this.#file.ledger.observe(at, withClientOutages(cib, primitives), events, circumstances);
+      this.#dependsOnTime = isToleratingCheck || primitives.values().some(({ state }) => state === 'crash-loop');
     } catch (error) {
       // Every member evaluates the same CIB, so an exception here must not stop the daemon.
       this.#file.ledger.suspend(at);

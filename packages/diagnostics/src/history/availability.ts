@@ -3,11 +3,12 @@
  * the longest time afterwards. So the view of a node that was about to be fenced or isolated never counts against that
  * of the survivors. Planned stops are downtime too, because clients see no difference.
  */
-import type { Availability, AvailabilityRecord, EventRow, Outage, Period, StatusReport } from '@systole/api';
+import type { Availability, AvailabilityRecord, EventRow, Outage, Period, RecordedOutage, StatusReport } from '@systole/api';
 import { outageCount } from '@systole/api/availability';
 import { resourceIdOf } from '@systole/cib';
 import { servicesOf } from '@systole/pe/services';
 import { recordFromEvents } from './logged-outages.ts';
+import { entryOfService, serviceOfEntry } from './observed-services.ts';
 
 export interface MeasureInput {
   readonly records?: readonly AvailabilityRecord[];
@@ -29,6 +30,7 @@ export interface MeasuredService {
   /** The primitives without which it is down. */
   readonly parts: readonly string[];
   readonly isDown: boolean;
+  readonly removedAt?: number;
 }
 
 /** A stopped fence device is no outage. Neither is a part that is not meant to run, while the rest of its service is. */
@@ -43,21 +45,67 @@ export function measuredServices(report: StatusReport): readonly MeasuredService
   });
 }
 
-/** A service is down while any of its parts is. */
+/** The services of today, and then those that only the records still know. Each has all the parts that it has ever had. */
+export function recordedServices(
+  current: readonly MeasuredService[],
+  records: readonly AvailabilityRecord[],
+): readonly MeasuredService[] {
+  const entries = Map.groupBy(
+    records.flatMap(({ services }) => services),
+    ({ name }) => serviceOfEntry(name),
+  );
+  const partsOf = (name: string): readonly string[] => entries.get(name)?.flatMap(({ parts = [] }) => parts) ?? [];
+  const names = new Set(current.map(({ name }) => name));
+  const removed = [...entries].flatMap(([name, own]): readonly MeasuredService[] => {
+    // A member that was down at the time has noticed the removal later.
+    const removedAt = Math.min(...own.map(({ deletedAt = Infinity }) => deletedAt));
+    if (name === undefined || names.has(name) || removedAt === Infinity) return [];
+    return [{ name, resources: partsOf(name), parts: [], isDown: false, removedAt }];
+  });
+  return [...current, ...removed].map((one) => ({
+    ...one,
+    resources: [...new Set([...one.resources, ...partsOf(one.name)])],
+  }));
+}
+
+/** A record that has no entries for whole services, as those of earlier releases, gets them from the entries of their parts. */
+export function withServiceEntries(
+  record: AvailabilityRecord,
+  services: readonly Pick<MeasuredService, 'name' | 'parts'>[],
+): AvailabilityRecord {
+  if (record.services.some(({ parts }) => parts !== undefined)) return record;
+  const entries = new Map(record.services.map((one) => [one.name, one]));
+  const wholes = services.flatMap(({ name, parts }) => {
+    const own = parts.flatMap((id) => entries.get(id) ?? []);
+    if (own.length === 0) return [];
+    const firstUp = Math.min(...own.map((one) => one.firstUp ?? Infinity));
+    const all = own
+      .flatMap((one) => one.outages.filter(({ from }) => from >= (one.firstUp ?? 0)))
+      .map((one) => ({ ...one, to: one.to ?? Infinity }));
+    const outages = joined(all.toSorted((a, b) => a.from - b.from)).map(({ to, ...rest }): RecordedOutage =>
+      to === Infinity ? rest : { ...rest, to },
+    );
+    return { name: entryOfService(name), parts, outages, ...(firstUp < Infinity && { firstUp }) };
+  });
+  return { ...record, services: [...record.services, ...wholes] };
+}
+
+/** Includes the services that have been removed, if they existed during the period. */
 export function measureServices(
-  services: readonly MeasuredService[],
-  input: Omit<MeasureInput, 'resources'>,
+  current: readonly MeasuredService[],
+  { records = [], events, ...period }: Omit<MeasureInput, 'resources'>,
 ): readonly Availability[] {
-  const resources = services.flatMap(({ parts }) => parts.map((id) => ({ id })));
-  const measured = new Map(measure({ ...input, resources }).map((row) => [row.resource, row]));
-  return services.flatMap(({ name, parts }) => {
-    const rows = parts.flatMap((id) => measured.get(id) ?? []).toSorted((a, b) => a.since - b.since);
-    const [oldest] = rows;
-    if (oldest === undefined) return [];
-    const outages = joined(rows.flatMap((row) => row.outages).toSorted((a, b) => a.from - b.from));
-    if (oldest.measuredMs === 0) return { ...oldest, resource: name };
-    const period = { from: oldest.since, to: Math.min(input.now, input.until ?? Infinity) };
-    return figuresOf(name, period, outages, oldest.gaps ?? []);
+  const ids = current.flatMap(({ parts }) => parts);
+  const all = [...records, recordBefore(records, events, ids, period.now)];
+  const segments = segmentsOf(
+    all.map((record) => withServiceEntries(record, current)),
+    period.now,
+  );
+  return recordedServices(current, records).flatMap(({ name, removedAt }) => {
+    const until = Math.min(period.until ?? Infinity, removedAt ?? Infinity);
+    const row = measureEntry(entryOfService(name), segments, { ...period, until });
+    if (row === undefined || (removedAt !== undefined && row.since >= until)) return [];
+    return { ...row, resource: name, ...(removedAt !== undefined && { removedAt }) };
   });
 }
 
@@ -70,24 +118,37 @@ interface Segment extends Period {
   readonly services?: ReadonlyMap<string, AvailabilityRecord['services'][number]>;
 }
 
-export function measure(input: MeasureInput): readonly Availability[] {
-  const { records = [], events, resources, now, since = 0, until = Infinity } = input;
+export function measure({ records = [], events, resources, ...period }: MeasureInput): readonly Availability[] {
   const names = [...new Set(resources.map(({ id }) => resourceIdOf(id)))];
-  const recordedSince = Math.min(now, ...records.flatMap(({ observed }) => observed[0]?.from ?? []));
-  const segments = segmentsOf([...records, recordFromEvents(events, names, recordedSince)], now);
-  return names.flatMap((name) => {
-    // Members see the first start at slightly different times, so only the one that judges that moment counts.
-    const [firstUp = now] = segments.flatMap(({ from, to, services }) => {
-      const at = services?.get(name)?.firstUp ?? Infinity;
-      return at < to ? Math.max(at, from) : [];
-    });
-    // Omit services that first started after the period ended.
-    if (firstUp >= until) return [];
-    const row = measureOne(name, segments, { from: Math.max(firstUp, since), to: Math.min(now, until) });
-    // A service that has never run has missed nothing, unless it is meant to run.
-    const isUnused = firstUp === now && segments.at(-1)?.services?.get(name)?.outages.length === 0;
-    return isUnused ? { ...row, percent: 100 } : row;
+  const segments = segmentsOf([...records, recordBefore(records, events, names, period.now)], period.now);
+  return names.flatMap((name) => measureEntry(name, segments, period) ?? []);
+}
+
+/** What the events say about the time before the first record. */
+const recordBefore = (
+  records: readonly AvailabilityRecord[],
+  events: readonly EventRow[],
+  names: readonly string[],
+  now: number,
+): AvailabilityRecord =>
+  recordFromEvents(events, names, Math.min(now, ...records.flatMap(({ observed }) => observed[0]?.from ?? [])));
+
+/** Undefined if it first started after the period ended. */
+function measureEntry(
+  name: string,
+  segments: readonly Segment[],
+  { now, since = 0, until = Infinity }: Pick<MeasureInput, 'now' | 'since' | 'until'>,
+): Availability | undefined {
+  // Members see the first start at slightly different times, so only the one that judges that moment counts.
+  const [firstUp = now] = segments.flatMap(({ from, to, services }) => {
+    const at = services?.get(name)?.firstUp ?? Infinity;
+    return at < to ? Math.max(at, from) : [];
   });
+  if (firstUp >= until) return undefined;
+  const row = measureOne(name, segments, { from: Math.max(firstUp, since), to: Math.min(now, until) });
+  // A service that has never run has missed nothing, unless it is meant to run.
+  const isUnused = firstUp === now && segments.at(-1)?.services?.get(name)?.outages.length === 0;
+  return isUnused ? { ...row, percent: 100 } : row;
 }
 
 /** Divides all time up to `now` into consecutive segments, oldest first. */
@@ -116,6 +177,7 @@ function measureOne(name: string, segments: readonly Segment[], period: Period):
   const unobserved: Period[] = [];
   for (const [index, segment] of segments.entries()) {
     const next = segments[index + 1];
+    unobserved.push(...within(segment, segment.services?.get(name)?.absences ?? []));
     if (segment.services !== undefined) found.push(...outagesIn(segment));
     // A service that had to be started when the cluster came back was not running without it.
     else if (index > 0 && next !== undefined && outagesIn(next)[0]?.from === next.from)

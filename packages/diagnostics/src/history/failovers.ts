@@ -1,12 +1,13 @@
 /**
  * Extracts incidents and their phases from the timeline. One starts at a lost node's last heartbeat, at a resource failure or at
- * the loss of quorum, and ends when the last resource has started or the cluster is idle.
+ * the loss of quorum, and ends when its services are available again. Each outage belongs to one incident, however many retries it takes.
  */
 import type { AvailabilityRecord, Failover, FailoverPhase, Outage, TimelineRow } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
 import { listed } from '@systole/kernel';
+import { toleratedInterruptionMs } from '@systole/pe/services';
 import { formatSpan } from '../text/time.ts';
-import { type MeasuredService, measureServices, periodsWithoutQuorum } from './availability.ts';
+import { type MeasuredService, measureServices, periodsWithoutQuorum, recordedServices } from './availability.ts';
 import { silenceOf, word } from './logged-outages.ts';
 import { withoutOneSidedLosses } from './one-sided-losses.ts';
 
@@ -23,11 +24,12 @@ type ServiceOutage = Outage & { readonly service: MeasuredService };
 /** Returns the incidents, newest first. `now` is Unix time in milliseconds. */
 export function failoversIn(
   rows: readonly TimelineRow[],
-  services: readonly MeasuredService[],
+  current: readonly MeasuredService[],
   now: number,
   records: readonly AvailabilityRecord[] = [],
 ): readonly Failover[] {
-  const measured = new Map(measureServices(services, { records, events: rows, now }).map((row) => [row.resource, row]));
+  const services = recordedServices(current, records);
+  const measured = new Map(measureServices(current, { records, events: rows, now }).map((row) => [row.resource, row]));
   const outages = services.flatMap(
     (service) => measured.get(service.name)?.outages.map((outage) => ({ ...outage, service })) ?? [],
   );
@@ -36,16 +38,11 @@ export function failoversIn(
     boundAt(to, clusterUp),
   ]);
   const all = [...withoutOneSidedLosses(rows), ...bounds].toSorted((a, b) => a.at - b.at);
-  const explained = new Set<ServiceOutage>();
-  const failovers = groups(all).flatMap((events): readonly Failover[] => {
-    const span = spanOf(events, now);
-    const { from, to } = span;
-    const failed = resourceIdOf(word(events[0]?.fields['resource']));
-    const own = outages.filter(
-      (one) =>
-        one.from <= to + skewMs && one.to > from && (one.from >= from - skewMs || one.service.parts.includes(failed)),
-    );
-    for (const one of own) explained.add(one);
+  const recoveries = withOutages(groups(all), outages, now);
+  const explained = new Set(recoveries.flatMap(({ own }) => own));
+  const failovers = recoveries.flatMap(({ events, own }): readonly Failover[] => {
+    const span = spanOf(events, now, Math.max(...own.map((one) => one.to)));
+    const { from } = span;
     // The records end with quorum, so only the status knows what is down since.
     const lacksQuorum = events.some(({ event, at }) => event === clusterUp && at >= now);
     const unrecorded = services
@@ -60,14 +57,52 @@ export function failoversIn(
     const isEstimated = own.some((one) => one.isEstimated);
     return [{ ...span, ...(isEstimated && { isEstimated }), outages: totals([...own, ...unrecorded], now) }];
   });
-  // No event begins these. The other outages without a failure were requested, as by a move.
+  // No event begins these. The other outages without a failure were requested, as by a stop or an ordinary move.
+  const isIncident = ({ from, to, isUnreachable, isUnplanned, count, service }: ServiceOutage): boolean =>
+    isUnreachable === true ||
+    (isUnplanned === true && count === undefined && to - from >= toleratedInterruptionMs) ||
+    (to >= now && service.isDown);
   const others = outages
-    .filter((one) => !explained.has(one) && (one.isUnreachable === true || (one.to >= now && one.service.isDown)))
+    .filter((one) => !explained.has(one) && isIncident(one))
     .map((one): Failover => {
       const { from, to, cause, service } = one;
       return { id: `${from}`, from, to, cause, subjects: [service.name], phases: [], outages: totals([one], now) };
     });
   return [...failovers, ...others].toSorted((a, b) => a.from - b.from).toReversed();
+}
+
+interface Recovery {
+  events: readonly TimelineRow[];
+  own: readonly ServiceOutage[];
+}
+
+/** Gives each outage to the group of events that began it. Later failures of a service that is still down join that group. */
+function withOutages(
+  found: readonly (readonly TimelineRow[])[],
+  outages: readonly ServiceOutage[],
+  now: number,
+): readonly Recovery[] {
+  const spans = found.map((events) => {
+    const recovery: Recovery = { events, own: [] };
+    return { ...spanOf(events, now), failed: resourceIdOf(word(events[0]?.fields['resource'])), recovery };
+  });
+  for (const outage of outages) {
+    const overlapping = spans.filter(({ from, to }) => outage.from <= to + skewMs && outage.to > from);
+    const ofService = overlapping.filter(({ failed }) => outage.service.resources.includes(failed));
+    const atStart = overlapping.filter(({ from }) => outage.from >= from - skewMs);
+    const first = atStart.findLast((one) => one.failed === '' || ofService.includes(one)) ?? ofService[0];
+    const { recovery } = first ?? atStart.at(-1) ?? {};
+    if (recovery === undefined) continue;
+    recovery.own = [...recovery.own, outage];
+    const retries = new Set(ofService.filter(({ from }) => from > outage.from).map((one) => one.recovery));
+    retries.delete(recovery);
+    for (const { events, own } of retries) {
+      recovery.events = [...recovery.events, ...events].toSorted((a, b) => a.at - b.at);
+      recovery.own = [...recovery.own, ...own];
+    }
+    for (const span of spans) if (retries.has(span.recovery)) span.recovery = recovery;
+  }
+  return [...new Set(spans.map(({ recovery }) => recovery))];
 }
 
 const boundAt = (at: number, event: string): TimelineRow => ({
@@ -81,13 +116,15 @@ const boundAt = (at: number, event: string): TimelineRow => ({
   tellers: [],
 });
 
-function spanOf(events: readonly TimelineRow[], now: number): Omit<Failover, 'outages'> {
+/** `availableAt` is when the last of its outages has ended. */
+function spanOf(events: readonly TimelineRow[], now: number, availableAt = 0): Omit<Failover, 'outages'> {
   const [first] = events as readonly [TimelineRow, ...TimelineRow[]];
   const losses = events.filter(({ event, at }) => event === 'node.lost' && at - first.at <= commonCauseMs);
   const from = Math.min(first.at, ...losses.map((row) => row.at - silenceOf(row)));
   const group = events.filter((row) => !wasInFlight(row, from));
   const up = group.findLast(({ event }) => event === clusterUp);
-  const to = Math.min(now, Math.max((group.findLast(isStart) ?? group.at(-1) ?? first).at, up?.at ?? 0));
+  const recoveredAt = Math.max((group.findLast(isStart) ?? group.at(-1) ?? first).at, up?.at ?? 0);
+  const to = Math.min(now, availableAt > recoveredAt + skewMs ? availableAt : recoveredAt);
   const id = word(group.find(({ event }) => event === 'transition.started')?.fields['transition']);
   const isEstimated = first.event === clusterDown && losses.length === 0;
   const nodes = nodesIn(group.filter(({ event }) => event === (isEstimated ? 'daemon.started' : 'node.lost')));
@@ -205,7 +242,7 @@ function phasesOf(
       'stopping resources',
     ],
     ['start', last(isStart), startsText(group.filter(isStart))],
-    ['settle', to, 'until the cluster was idle'],
+    ['settle', to, 'until the cluster was idle and its services were available'],
   ];
   const phases: FailoverPhase[] = [];
   let before = from;

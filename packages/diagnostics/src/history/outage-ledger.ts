@@ -1,15 +1,19 @@
 /** Maintains one node's availability record from successive observations of the services. */
-import type { AvailabilityRecord, EventRow, RecordedOutage } from '@systole/api';
+import type { AvailabilityRecord, EventRow, Period, RecordedOutage } from '@systole/api';
 import { outageCount } from '@systole/api/availability';
 import { resourceIdOf } from '@systole/cib';
-import { isUnavailable, type Service } from '@systole/pe/services';
+import { isUnavailable } from '@systole/pe/services';
+import { withServiceEntries } from './availability.ts';
 import { silenceOf } from './logged-outages.ts';
+import { type ConfiguredService, entryOfService, type Observed, serviceOfEntry, wholeService } from './observed-services.ts';
 
 const dayMs = 86_400_000;
 /** Thirteen whole months, and the current one. */
 const retentionMs = 430 * dayMs;
-/** A deleted service keeps its history for this long, in case the deletion is undone. */
-const deletedRetentionMs = 7 * dayMs;
+/** A deletion that is undone within this time was an outage. After it, only the history of whole services is kept. */
+const undoMs = 7 * dayMs;
+/** Beyond this many, the services that were removed first lose their history. */
+const removedServicesMax = 1000;
 /** Above this many outages of one service, all but the newest are summed up by day. */
 const outagesMax = 600;
 const detailedOutages = 100;
@@ -18,13 +22,25 @@ const causeLengthMax = 160;
 const shortRunMs = 10_000;
 const loopRunMaxMs = 120_000;
 
-/** `cause`: why it is down although it is running. */
-type Observed = Pick<Service, 'name' | 'state' | 'servers'> & { readonly cause?: string };
+interface Circumstances {
+  readonly services?: readonly ConfiguredService[];
+  /** The start of a procedure that is being rolled back. What it has created and now deletes was never in service. */
+  readonly rolledBackSince?: number | undefined;
+}
+
+/** What was observed at one time. */
+interface Observation {
+  readonly at: number;
+  readonly subjects: ReadonlyMap<string, Observed>;
+  readonly eventsOf: (subject: Observed) => readonly EventRow[];
+}
 
 interface Entry {
   readonly name: string;
   firstUp?: number;
   deletedAt?: number;
+  parts?: readonly string[];
+  absences?: readonly Period[];
   outages: RecordedOutage[];
 }
 
@@ -87,15 +103,12 @@ export class OutageLedger {
     this.#revision += 1;
   }
 
-  /**
-   * `events` are those since the previous observation. They supply causes, and never decide the state. `rolledBackSince` is
-   * the start of a procedure that is being rolled back. What it has created and now deletes was never in service.
-   */
+  /** `events` are those since the previous observation. They supply causes, and never decide the state. */
   observe(
     at: number,
-    services: ReadonlyMap<string, Observed>,
+    primitives: ReadonlyMap<string, Observed>,
     events: readonly EventRow[],
-    rolledBackSince?: number,
+    { services = [], rolledBackSince }: Circumstances = {},
   ): void {
     const last = this.#observed.at(-1);
     if (last === undefined || last.to !== undefined) {
@@ -106,19 +119,23 @@ export class OutageLedger {
       if (row.event === 'node.lost') this.#losses.set(row.fields['node'], row);
       if (row.event === 'node.joined') this.#losses.delete(row.fields['node']);
     }
-    const byService = Map.groupBy(events, ({ fields }) => resourceIdOf(String(fields['resource'])));
-    for (const service of services.values()) this.#update(service, at, byService.get(service.name) ?? []);
+    const byResource = Map.groupBy(events, ({ fields }) => resourceIdOf(String(fields['resource'])));
+    const eventsOf = ({ name, parts = [name] }: Observed): readonly EventRow[] =>
+      parts.flatMap((id) => byResource.get(id) ?? []).toSorted((a, b) => a.at - b.at);
+    const subjects = new Map([...primitives, ...this.#wholeServices(services, primitives)]);
+    for (const subject of subjects.values()) this.#update(subject, { at, subjects, eventsOf });
     for (const entry of this.#entries.values()) {
-      if (services.has(entry.name)) continue;
+      if (subjects.has(entry.name)) continue;
       const isRolledBack =
         rolledBackSince !== undefined && entry.deletedAt === undefined && (entry.firstUp ?? at) >= rolledBackSince;
+      if (entry.deletedAt === undefined) this.#revision += 1;
       entry.deletedAt ??= at;
       this.#interruptions.delete(entry.name);
       this.#waits.delete(entry.name);
       if (isRolledBack) this.#forget(entry);
-      else this.#begin(entry, at, `${entry.name} was deleted`);
+      else this.#begin(entry, at, `${labelOf(entry)} was deleted`);
     }
-    this.#before = services;
+    this.#before = subjects;
   }
 
   /** Drops what has expired, and bounds the size of the rest. */
@@ -126,8 +143,11 @@ export class OutageLedger {
     const oldest = now - retentionMs;
     const isKept = ({ to = now }: { readonly to?: number }): boolean => to > oldest;
     this.#observed = this.#observed.filter(isKept).map((one) => ({ ...one, from: Math.max(one.from, oldest) }));
+    const removals = [...this.#entries.values()].flatMap(({ parts, deletedAt }) => (parts && deletedAt) ?? []);
+    const removedBefore = Math.max(oldest, removals.toSorted((a, b) => b - a)[removedServicesMax] ?? oldest);
     for (const entry of this.#entries.values()) {
-      if (now - (entry.deletedAt ?? now) > deletedRetentionMs) this.#entries.delete(entry.name);
+      const isHistory = entry.parts !== undefined && entry.firstUp !== undefined;
+      if ((entry.deletedAt ?? Infinity) < (isHistory ? removedBefore : now - undoMs)) this.#entries.delete(entry.name);
       if (entry.firstUp !== undefined) entry.firstUp = Math.max(entry.firstUp, oldest);
       const kept = entry.outages.filter(isKept);
       entry.outages =
@@ -137,17 +157,41 @@ export class OutageLedger {
     }
   }
 
-  #update({ name, state, cause: known }: Observed, at: number, events: readonly EventRow[]): void {
-    const entry = this.#entries.get(name) ?? { name, outages: [] };
-    this.#entries.set(name, entry);
+  #wholeServices(
+    services: readonly ConfiguredService[],
+    primitives: ReadonlyMap<string, Observed>,
+  ): readonly (readonly [string, Observed])[] {
+    if (this.#before.size === 0)
+      for (const one of withServiceEntries(this.record, services).services)
+        this.#entries.getOrInsert(one.name, { ...one, outages: [...one.outages] });
+    return services.map((service) => {
+      const isUp = this.#before.get(entryOfService(service.name))?.state === 'up';
+      const isJoining = (id: string): boolean => isUp && primitives.get(id)?.state !== 'up' && !this.wasInService(id);
+      const whole = wholeService(service, primitives, isJoining);
+      return [whole.name, whole];
+    });
+  }
+
+  #entryOf({ name, parts }: Observed, at: number): Entry {
+    const entry = this.#entries.getOrInsert(name, { name, outages: [] });
+    if (parts !== undefined) entry.parts = [...new Set([...(entry.parts ?? []), ...parts])];
+    const { deletedAt, absences = [] } = entry;
+    if (deletedAt === undefined) return entry;
     delete entry.deletedAt;
+    this.#revision += 1;
+    if (at - deletedAt <= undoMs || entry.firstUp === undefined) return entry;
+    this.#end(entry, deletedAt);
+    entry.absences = [...absences, { from: deletedAt, to: at }];
+    return entry;
+  }
+
+  #update(subject: Observed, observation: Observation): void {
+    const { name, state, cause: known, since } = subject;
+    const { at, eventsOf } = observation;
+    const entry = this.#entryOf(subject, at);
     const before = this.#before.get(name);
-    if (!isUnavailable({ state }) || known !== undefined) this.#interruptions.delete(name);
-    else if (before === undefined ? entry.firstUp !== undefined : before.state === 'up')
-      this.#interruptions.set(name, this.#interruptions.get(name) ?? at);
-    if (isUnavailable({ state })) this.#waits.set(name, this.#waits.get(name) ?? at);
-    else this.#waits.delete(name);
-    const startedAt = events.findLast(isStart)?.at ?? this.#loops.get(name);
+    if (subject.parts === undefined) this.#timeInterruption(subject, entry, at);
+    const startedAt = eventsOf(subject).findLast(isStart)?.at ?? this.#loops.get(name);
     if (state === 'up') {
       // A crash loop is known to be over only some time after the start that ended it.
       this.#end(entry, before?.state === 'crash-loop' ? (startedAt ?? at) : at);
@@ -158,22 +202,54 @@ export class OutageLedger {
       if (entry.outages.splice(0).length > 0) this.#revision += 1;
       return;
     }
-    if (known !== undefined) return this.#begin(entry, at, known, { isUnreachable: true });
-    const cause =
-      events.find(({ event }) => event === 'resource.failed') ??
-      before?.servers.map((node) => this.#losses.get(node)).find((loss) => loss !== undefined);
-    if (cause !== undefined) this.#begin(entry, Math.min(at, cause.at - silenceOf(cause)), cause.text);
-    else if (state === 'unwanted') this.#begin(entry, at, `${name} was stopped on request`);
-    else this.#begin(entry, at, `${name} was ${before === undefined ? 'not running' : 'stopped, moved or demoted'}`);
+    if (known !== undefined) return this.#begin(entry, since ?? at, known, { isUnreachable: true });
+    const kind = state === 'unwanted' ? {} : ({ isUnplanned: true } as const);
+    const failure = this.#failureOf(subject, observation);
+    const label = labelOf(subject);
+    if (failure !== undefined) this.#begin(entry, Math.min(at, failure.at - silenceOf(failure)), failure.text, kind);
+    else if (state === 'unwanted') this.#begin(entry, at, `${label} was stopped on request`);
+    else {
+      const fallback = `${label} was ${before === undefined ? 'not running' : 'stopped, moved or demoted'}`;
+      this.#begin(entry, at, this.#neededOutage(subject, observation) ?? fallback, kind);
+    }
     if (state !== 'crash-loop') return;
     if (!this.#loops.has(name)) this.#joinCrashes(entry);
     this.#loops.set(name, startedAt);
   }
 
+  #timeInterruption({ name, state, cause }: Observed, { firstUp }: Entry, at: number): void {
+    const before = this.#before.get(name);
+    if (!isUnavailable({ state }) || cause !== undefined) this.#interruptions.delete(name);
+    else if (before === undefined ? firstUp !== undefined : before.state === 'up')
+      this.#interruptions.getOrInsert(name, at);
+    if (isUnavailable({ state })) this.#waits.getOrInsert(name, at);
+    else this.#waits.delete(name);
+  }
+
+  #failureOf(subject: Observed, { eventsOf }: Observation): EventRow | undefined {
+    const losses = this.#before.get(subject.name)?.servers.flatMap((node) => this.#losses.get(node) ?? []);
+    return eventsOf(subject).find(({ event }) => event === 'resource.failed') ?? losses?.[0];
+  }
+
+  /** The cause of a service that is down because one that it needs is, directly or not. */
+  #neededOutage(subject: Observed, observation: Observation): string | undefined {
+    const needs = new Set(subject.needs);
+    for (const name of needs) {
+      const needed = observation.subjects.get(name);
+      if (needed === undefined) continue;
+      const last = this.#entries.get(name)?.outages.at(-1);
+      const recorded = last?.to === undefined ? last?.cause : undefined;
+      const cause = needed.state === 'up' ? undefined : (recorded ?? this.#failureOf(needed, observation)?.text);
+      if (cause !== undefined) return `${labelOf(subject)} needs ${labelOf(needed)}: ${cause}`;
+      for (const next of needed.needs ?? []) needs.add(next);
+    }
+    return undefined;
+  }
+
   /** The next observation ends the interruption of each service that it finds up. */
   #presumeInterrupted(since: number): void {
-    for (const { name, firstUp, deletedAt, outages } of this.#entries.values()) {
-      if (firstUp === undefined || deletedAt !== undefined || this.#interruptions.has(name)) continue;
+    for (const { name, parts, firstUp, deletedAt, outages } of this.#entries.values()) {
+      if (parts !== undefined || firstUp === undefined || deletedAt !== undefined || this.#interruptions.has(name)) continue;
       const last = outages.at(-1);
       this.#interruptions.set(name, last !== undefined && last.to === undefined ? last.from : since);
     }
@@ -185,7 +261,7 @@ export class OutageLedger {
     this.#revision += 1;
   }
 
-  #begin({ outages }: Entry, from: number, cause: string, kind: Pick<RecordedOutage, 'isUnreachable'> = {}): void {
+  #begin({ outages }: Entry, from: number, cause: string, kind: Pick<RecordedOutage, 'isUnreachable' | 'isUnplanned'> = {}): void {
     const last = outages.at(-1);
     if (last !== undefined && last.to === undefined) return;
     outages.push({
@@ -211,10 +287,12 @@ export class OutageLedger {
     const limit = Math.min(loopRunMaxMs, Math.max(shortRunMs, 1.5 * runBefore(index)));
     const cause = outages[index]?.cause ?? '';
     while (runBefore(index) <= limit) index -= 1;
-    outages.splice(index, Infinity, { from: outages[index]?.from ?? 0, cause });
+    outages.splice(index, Infinity, { from: outages[index]?.from ?? 0, cause, isUnplanned: true });
     this.#revision += 1;
   }
 }
+
+const labelOf = ({ name }: { readonly name: string }): string => serviceOfEntry(name) ?? name;
 
 const isStart = ({ event, fields: { operation } }: EventRow): boolean =>
   event === 'operation.done' && (operation === 'start' || operation === 'promote');

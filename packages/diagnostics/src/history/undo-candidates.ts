@@ -1,8 +1,9 @@
 /** Groups the configuration history into commands, the unit that `configure undo` and the console revert. */
 import type { CommandRow, ConfigurationRow } from '@systole/api';
-import { mayWriteAgentState, type Origin, originOf, type ProcedureRun } from '@systole/cib';
+import { mayWriteAgentState, operationKinds, type Origin, originOf, type ProcedureRun } from '@systole/cib';
 import { defined, SystoleError } from '@systole/kernel';
 import { whyIrreversible } from './kept-versions.ts';
+import { epochOfRun } from './operation-outcomes.ts';
 
 interface UndoCandidate {
   /** The command's last commit. */
@@ -74,16 +75,25 @@ export function commandSpan(rows: readonly ConfigurationRow[], epoch: number): C
 const whyNoUndo = (commits: readonly ConfigurationRow[]): string | undefined =>
   commits.map((row) => whyIrreversible(originOf(row))).find(Boolean);
 
-/** One row for each command, in place of its last commit. */
+function whyNothingToUndo(outcome: ConfigurationRow['outcome']): string | undefined {
+  if (outcome?.result === 'rolledBack') return 'the rollback has left nothing to undo';
+  return outcome?.kind === operationKinds.restart ? 'a restart cannot be undone' : undefined;
+}
+
+/** One row for each command, in place of its last commit. That includes the commit with which the cluster has finished it. */
 export function commandRows(rows: readonly ConfigurationRow[]): readonly CommandRow[] {
-  return [...Map.groupBy(rows, (_, index) => firstCommit(rows, index))]
-    .map(([first, commits]): CommandRow => {
-      const last = commits.at(-1) as ConfigurationRow;
+  const commandOf = (row: ConfigurationRow): string | number =>
+    runOf(row)?.runId ?? epochOfRun(row.outcome?.runId ?? '') ?? row.version.epoch;
+  return [...Map.groupBy(rows, commandOf).values()]
+    .map((commits): CommandRow => {
+      const [first, last] = [commits[0], commits.at(-1)] as [ConfigurationRow, ConfigurationRow];
+      const { outcome } = commits.findLast((one) => one.outcome !== undefined) ?? {};
       return {
-        ...last,
-        ...defined({ command: runOf(last)?.command ?? last.command, whyNoUndo: whyNoUndo(commits) }),
+        ...(runOf(last) === undefined ? first : last),
+        ...defined({ command: runOf(last)?.command ?? first.command, outcome }),
+        ...defined({ whyNoUndo: whyNoUndo(commits) ?? whyNothingToUndo(outcome) }),
         epochs: commits.map(({ version }) => version.epoch),
-        undoEpoch: undoEpoch(rows, first),
+        undoEpoch: first.version.epoch - 1,
       };
     })
     .toSorted((a, b) => a.version.epoch - b.version.epoch);
@@ -97,14 +107,6 @@ const isAutomatic = (row: ConfigurationRow): boolean =>
 function runOf(row: ConfigurationRow | undefined): ProcedureRun | undefined {
   const origin = originOf(row ?? {});
   return row?.procedure ?? (origin.type === 'service' ? origin.run : undefined);
-}
-
-/** The configuration that an undo of the commit at `index` restores. A procedure is never reverted in part. */
-function undoEpoch(rows: readonly ConfigurationRow[], index: number): number {
-  const runId = rows[index]?.procedure?.runId;
-  const first =
-    runId === undefined ? firstCommit(rows, index) : rows.findIndex((row) => row.procedure?.runId === runId);
-  return (rows[first]?.version.epoch ?? 0) - 1;
 }
 
 /** The index of the first consecutive commit of the run that made commit `last`. Automatic changes do not end a run. */

@@ -4,7 +4,7 @@
  */
 import type { Availabilities, AvailabilityRecord, EventRow, Failovers, Timeline, TimelineRow } from '@systole/api';
 import { plainIds } from '@systole/cib';
-import { type MeasuredService, measureServices } from '../history/availability.ts';
+import { type MeasuredService, measureServices, recordedServices } from '../history/availability.ts';
 import { failoversIn } from '../history/failovers.ts';
 import { nodeOutagesIn } from '../history/node-outages.ts';
 import { isProtocolEvent } from '../history/protocol-events.ts';
@@ -72,10 +72,10 @@ export function answerTimelineQuestion(
  * none.
  */
 function lastOf(
-  { rows: all, services }: MergedHistory,
+  { rows: all, services, records }: MergedHistory,
   { levels, about, before = Infinity, limit, hidesProtocol = false }: Extract<TimelineQuestion, { type: 'timeline' }>,
 ): Pick<Timeline, 'rows' | 'hasEarlier'> {
-  const members = services.find(({ name }) => name === about)?.resources;
+  const members = recordedServices(services, records).find(({ name }) => name === about)?.resources;
   const found = all.filter(
     (row) =>
       row.at < before &&

@@ -2,7 +2,7 @@ import type { EventRow } from '@systole/api';
 import { type Availability, outageCount, verdictOn } from '@systole/api/availability';
 import type { ServiceState } from '@systole/pe/services';
 import { expect, test } from 'vitest';
-import { measure } from '../../src/history/availability.ts';
+import { measure, measureServices } from '../../src/history/availability.ts';
 import { OutageLedger } from '../../src/history/outage-ledger.ts';
 import { eventFilter } from '../../src/history/topics.ts';
 
@@ -29,7 +29,7 @@ function ledger(...steps: readonly Step[]): OutageLedger {
     const at = seconds * 1000;
     if (state === 'no quorum') result.suspend(at);
     else if (state === 'deleted') result.observe(at, new Map(), []);
-    else if (state === 'rolled back') result.observe(at, new Map(), [], 10_000);
+    else if (state === 'rolled back') result.observe(at, new Map(), [], { rolledBackSince: 10_000 });
     else
       result.observe(
         at,
@@ -225,4 +225,59 @@ test('the wait for a service that was stopped on request begins when it is meant
   ] as const;
   expect(ledger(...started).waits.get('web')).toBe(10_000);
   expect(ledger(...started, [30, 'up']).waits.size).toBe(0);
+});
+
+const wholes = [
+  { name: 'www', parts: ['web', 'ip'], needs: ['db'] },
+  { name: 'db', parts: ['db'], needs: [] },
+];
+
+function observeAll(
+  one: OutageLedger,
+  seconds: number,
+  states: Readonly<Record<string, ServiceState>>,
+  ...events: readonly EventRow[]
+): void {
+  const primitives = Object.entries(states).map(
+    ([name, state]) => [name, { name, state, servers: [name === 'db' ? 'n1' : 'n2'] }] as const,
+  );
+  const services = wholes.filter(({ parts }) => parts.some((id) => id in states));
+  one.observe(seconds * 1000, new Map(primitives), events, { services });
+}
+
+const wwwIn = (one: OutageLedger, seconds: number) =>
+  measureServices([{ name: 'www', resources: [], parts: [], isDown: false }], {
+    records: [one.record],
+    events: [],
+    now: seconds * 1000,
+  })[0];
+
+test('a service that is stopped because it needs another has the cause of that one', () => {
+  const one = new OutageLedger();
+  observeAll(one, 0, { web: 'up', db: 'up' });
+  observeAll(one, 10, { web: 'up', db: 'unknown' }, row(10_000, 'node.lost', { node: 'n1' }));
+  observeAll(one, 15, { web: 'changing', db: 'down' });
+  expect(wwwIn(one, 20)?.outages).toMatchObject([{ from: 15_000, cause: 'www needs db: node.lost' }]);
+});
+
+test('a part that is added to a running service, disabled or deleted causes no outage', () => {
+  const one = new OutageLedger();
+  for (const [seconds, ip] of ([undefined, 'down', 'changing', 'up', 'unwanted', 'down', undefined] as const).entries())
+    observeAll(one, seconds, { web: 'up', ...(ip && { ip }) });
+  expect(wwwIn(one, 20)).toMatchObject({ percent: 100, outages: [] });
+});
+
+test('a name that is used again after a long time has a gap, and not an outage', () => {
+  const one = new OutageLedger();
+  observeAll(one, 0, { web: 'up' });
+  observeAll(one, 10, {});
+  observeAll(one, 1_000_000, { web: 'up' });
+  expect(wwwIn(one, 1_000_010)).toMatchObject({ percent: 100, measuredMs: 20_000 });
+});
+
+test('the record of an earlier release gets the outages of its services from their parts', () => {
+  const one = new OutageLedger(ledger([0, 'up'], [10, 'down'], [20, 'up'], [30, 'no quorum']).record);
+  observeAll(one, 30, { web: 'up' });
+  observeAll(one, 40, { ip: 'up' });
+  expect(wwwIn(one, 100)).toMatchObject({ percent: 90, outages: [{ from: 10_000, to: 20_000 }] });
 });

@@ -104,3 +104,18 @@ test('a command spans all commits of its procedure, unless another command has c
   expect(span).toMatchObject({ before: 1, after: 3, later: [{ procedure: { runId: 'c' } }] });
   expect(() => commandSpan(rowsOf('a', 'b', 'c', 'b'), 4)).toThrow('overlapped with another change');
 });
+
+test('a command that was rolled back is one entry without an undo, even if another came between its commits', () => {
+  const outcome = { runId: 'a', kind: 'service-set', result: 'rolledBack' } as const;
+  const rows = ['a', 'b', 'a'].map((runId, index) => ({
+    version: { adminEpoch: 0, epoch: index + 1, updates: 0 },
+    at: 0,
+    user: 'root',
+    procedure: { runId, command: runId },
+    ...(index === 2 && { outcome }),
+  }));
+  expect(commandRows(rows)).toMatchObject([
+    { command: 'b' },
+    { command: 'a', epochs: [1, 3], outcome, whyNoUndo: 'the rollback has left nothing to undo' },
+  ]);
+});

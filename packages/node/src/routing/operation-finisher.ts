@@ -17,6 +17,7 @@ import {
 } from '@systole/cib';
 import { type Answer, clusterAuthor, type Controller } from '@systole/crm';
 import { affectedBy, isRecovery } from '@systole/diagnostics/decision/remaining-actions';
+import { withOperationOutcomes } from '@systole/diagnostics/history/operation-outcomes';
 import type { Epoch } from '@systole/kernel';
 import type { NodeInput } from '../context/contract.ts';
 import type { NodeContext } from './node-context.ts';
@@ -151,15 +152,17 @@ export class OperationFinisher {
   }
 
   /** Removing these elements restores a configuration that was admitted, so it bypasses admission control. */
-  #send({ kind, resources }: PendingOperation, configuration: Configuration): void {
+  #send(operation: PendingOperation, configuration: Configuration): void {
+    const { kind, resources } = operation;
     const { cib } = this.#crm;
     const [id] = resources;
     const words =
       kind === 'move' && id !== undefined
         ? configuredNames(cib.configuration).command(kind, id)
         : ['resource', kind, ...resources.slice(0, 1)];
-    const command = [...words, '(done)'].join(' ');
-    const change = diff(cib, { ...cib, configuration });
+    const ended = withOperationOutcomes(this.#crm.replica.state, { operation, self: this.#self, now: this.#wallClock() });
+    const command = [...words, '(ended)'].join(' ');
+    const change = diff(cib, { ...ended, configuration });
     const request = { type: 'change', change, user: clusterAuthor, command } as const;
     this.#context.enqueue({ for: 'crm', input: { type: 'request', requestId, request } });
   }

@@ -1,5 +1,5 @@
 /** How `service show` describes the last procedure of a service. */
-import { outcomeResults, type ProcedureOutcome } from '@systole/cib';
+import { isOfOperation, outcomeResults, type ProcedureOutcome } from '@systole/cib';
 import { epoch, printable } from '@systole/kernel';
 import { formatDate } from '@systole/kernel/format-date';
 import { clusterTimeZone } from '../../host/time-zone.ts';
@@ -9,7 +9,7 @@ export function outcomeRows(outcome: ProcedureOutcome | undefined): readonly (re
   const { command, user, holder, endedAt, result, cause } = outcome;
   const at = formatDate('%F %T', epoch(endedAt * 1000), clusterTimeZone());
   return [
-    ['last command', printable(`${command} (${user} on ${holder})`)],
+    ['last command', printable(`${command} (${user}${isOfOperation(outcome) ? '' : ` on ${holder}`})`)],
     [
       'result',
       printable(

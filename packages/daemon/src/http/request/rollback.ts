@@ -1,20 +1,27 @@
 /** The configuration that `undo`, `history revert` and `history restore` go back to, for the shell and the console. */
 import type { ConfigurationRow, Draft, UndoRequest } from '@systole/api';
 import {
+  applyChange,
   type Change,
+  type Cib,
   type Configuration,
   type ConfigurationRecord,
+  diff,
   earlierConfigurations,
+  emptyCib,
   hasEnded,
+  isRollingBack,
   maskCommandLine,
   originOf,
+  outcomeOfRun,
+  storedOutcome,
   type Procedure,
   proceduresIn,
 } from '@systole/cib';
 import { migrateCopies } from '@systole/cib/migrations';
 import { keptVersions } from '@systole/diagnostics/history/kept-versions';
 import { hasSameStatements, withoutCommand } from '@systole/diagnostics/history/revert';
-import { commandSpan } from '@systole/diagnostics/history/undo-candidates';
+import { commandRows, commandSpan } from '@systole/diagnostics/history/undo-candidates';
 import { defined, fail, ok, type Result, SystoleError } from '@systole/kernel';
 import { rolledBack } from '@systole/language/draft/agent-state';
 import { withDataRecords } from '@systole/language/draft/data-records';
@@ -101,17 +108,37 @@ export function earlierFor(
 export const notUndone = ({ node }: Pick<Backend, 'node'>, draft: Draft, access: CallerAccess): readonly string[] =>
   'undo' in draft && access.readsAll ? keptVersions(node.cib.configuration, configurationAt({ node }, draft.undo)) : [];
 
-export const configurationRows = ({ node }: Pick<Backend, 'node'>): readonly ConfigurationRow[] =>
-  node.controller.replica.state.records.map(rowOf);
+export function configurationRows({ node }: Pick<Backend, 'node'>): readonly ConfigurationRow[] {
+  const { records, cib } = node.controller.replica.state;
+  return records.map((record) => rowOf(record, cib));
+}
+
+/**
+ * The configuration that the commits from `first` to `last` would have produced without the commands that ran at the same time.
+ *
+ * @throws SystoleError `notFound` if the history does not reach that far.
+ */
+export function configurationAfterCommand(backend: Pick<Backend, 'node'>, first: number, last: number): Configuration {
+  const { epochs = [] } = commandRows(configurationRows(backend)).find((row) => row.epochs.includes(last)) ?? {};
+  const cibAt = (epoch: number): Cib => ({ ...emptyCib, configuration: configurationAt(backend, epoch) });
+  if (epochs[0] !== first || epochs.length > last - first) return cibAt(last).configuration;
+  const edits = epochs.filter((one) => one <= last).flatMap((one) => diff(cibAt(one - 1), cibAt(one)).edits);
+  const alone = applyChange(cibAt(first - 1), { base: emptyCib.version, edits });
+  // Its later commits may rely on the changes of others.
+  return (alone.ok ? alone.value : cibAt(last)).configuration;
+}
 
 /** A procedure commits its progress together with each edit, so the stored change identifies the run. */
-function rowOf({ inverse, ...record }: ConfigurationRecord): ConfigurationRow {
+function rowOf({ inverse, ...record }: ConfigurationRecord, { status }: Cib): ConfigurationRow {
   // A record may have been stored by a release that masked less.
   const row = record.command === undefined ? record : { ...record, command: maskCommandLine(record.command) };
   const procedure = editedProcedure(inverse);
-  if (procedure === undefined) return row;
+  const ending = (procedure && outcomeOfRun(status, procedure.runId)) ?? storedOutcome(inverse);
+  const outcome = ending && { runId: ending.runId, kind: ending.kind, result: ending.result, ...defined({ cause: ending.cause }) };
+  if (procedure === undefined) return { ...row, ...defined({ outcome }) };
   const run = { runId: procedure.runId, command: maskCommandLine(procedure.command) };
-  return { ...row, procedure: run, ...defined({ disabled: disabledBy(procedure) }) };
+  const rollback = isRollingBack(procedure) ? ({ runId: run.runId, kind: procedure.kind, result: 'rolledBack' } as const) : undefined;
+  return { ...row, procedure: run, ...defined({ disabled: disabledBy(procedure), outcome: outcome ?? rollback }) };
 }
 
 function editedProcedure({ edits }: Change): Procedure | undefined {

@@ -5,7 +5,7 @@ import { defined, SystoleError } from '@systole/kernel';
 import type { Backend } from '../request/backend.ts';
 import { askNow } from '../request/present.ts';
 import { type App, readerRoute, refuse } from '../request/respond.ts';
-import { configurationRows } from '../request/rollback.ts';
+import { configurationAfterCommand, configurationAt, configurationRows } from '../request/rollback.ts';
 import { SharedTimeline } from '../request/shared-timeline.ts';
 
 const rowsUsual = 200;
@@ -25,7 +25,6 @@ function numberIn(query: Readonly<Record<string, string | undefined>>, name: str
 
 export function timelineRoutes(app: App, backend: Backend): void {
   const timeline = new SharedTimeline(backend);
-  const { replica } = backend.node.controller;
 
   readerRoute(app, consoleRoutes.timeline, 'read the history', async (context) => {
     const query = context.req.query();
@@ -64,12 +63,10 @@ export function timelineRoutes(app: App, backend: Backend): void {
     const epoch = numberIn(context.req.query(), 'epoch');
     if (epoch === undefined) throw new SystoleError('invalid', 'the parameter epoch is required');
     const first = numberIn(context.req.query(), 'first') ?? epoch;
-    const [before, after] = [replica.configurationAt(first - 1), replica.configurationAt(epoch)];
-    if (!before.ok) throw new SystoleError('notFound', before.error);
-    if (!after.ok) throw new SystoleError('notFound', after.error);
+    const [before, after] = [configurationAt(backend, first - 1), configurationAfterCommand(backend, first, epoch)];
     const outcome = await askNow(
       backend,
-      { type: 'difference', before: before.value, after: after.value },
+      { type: 'difference', before, after },
       `systole history diff ${first - 1} ${epoch}`,
     );
     return outcome.ok ? context.json({ difference: outcome.value } satisfies Difference) : refuse(context, outcome);
