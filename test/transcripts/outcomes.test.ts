@@ -185,7 +185,7 @@ test.for([
   await cluster.consoleOutcome({ lines: [line] });
   const node = cluster.nodes.node('n1');
   expect(node.cib.status.outcomes).toMatchObject([{ service: 'web', command: line, ...outcome }]);
-  expect(commandRows(configurationRows({ node })).filter(({ command }) => command?.includes('resource'))).toMatchObject([
-    { command: line, epochs: { length: 2 }, outcome: { result: outcome.result } },
-  ]);
+  expect(commandRows(configurationRows({ node })).filter(({ command }) => command?.includes('resource'))).toMatchObject(
+    [{ command: line, epochs: { length: 2 }, outcome: { result: outcome.result } }],
+  );
 });

@@ -29,6 +29,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'copies.outdated': 'DRBD data on some nodes is outdated, so they cannot be promoted.',
   'database.unprepared':
     "A node could not apply a database's definition: its credentials, units, configuration files or accounts.",
+  'deploy.failed': 'The last deploy of a service has failed within a day, while no command was waiting for it.',
   'job.failed': 'The last run of a job has failed or timed out.',
   'job.interrupted': 'A failover, a move or a stop has interrupted the last run of a job.',
   'job.missed': 'A run of a job is more than a minute overdue, or a timer unit was not active at its due time.',

@@ -11,6 +11,7 @@ import { noFacts, type FindingFacts } from '@systole/diagnostics/findings/facts'
 import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { databaseFindings } from '@systole/diagnostics/findings/kept-data';
 import { mariadbFindings } from '@systole/diagnostics/findings/mariadb';
+import { failedDeploys } from '@systole/diagnostics/findings/failed-deploys';
 import { localDataIn } from '@systole/diagnostics/findings/local-data';
 import { postgresqlFindings } from '@systole/diagnostics/findings/postgresql';
 import { preparationFindings } from '@systole/diagnostics/findings/preparation';
@@ -200,6 +201,7 @@ export class SharedStatus {
       networkProblems: networkProblemsOf(this.#sources),
       settingsProblems: settingsProblems(node.memberSettings),
       ...promotionFacts(node.cib),
+      deploys: failedDeploys(node.cib, this.#sources.wall()),
       localData: localDataIn(node.cib),
       dataNodes: dataNodesOf(node.cib.configuration),
       databases: [

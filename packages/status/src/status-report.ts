@@ -27,7 +27,7 @@ import { type ClusterState, hotStandbysIn, impairedStandbysIn, readClusterState,
 import { jobRows } from '@systole/services/jobs/job-rows';
 import { alertFailures } from './alert-failures.ts';
 import { changesRefused } from './disk-problems.ts';
-import { failedDeploys } from './failed-deploys.ts';
+import { interruptedMigrations } from './interrupted-migrations.ts';
 import { fencingRow, fencingRows } from './fencing-rows.ts';
 import { lockspaceRows } from './lockspace-rows.ts';
 import { deviceProblems, peerFacts, quorumReport } from './messaging-facts.ts';
@@ -115,7 +115,7 @@ export function readCib(
       ...linkProblems(clusterState, names),
       ...yieldedAddresses(clusterState, names),
       ...failedChecks(clusterState),
-      ...failedDeploys(cib, at),
+      ...interruptedMigrations(cib),
       ...ticketMessages({ clusterState, cib, at }),
       ...policyMessages(cib, dc),
     ],

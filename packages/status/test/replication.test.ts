@@ -118,12 +118,12 @@ test('a missing primary is explained by its stale replicas, in one incident', ()
   const [first, ...others] = incidentsOf({ ...report, troubles: collectFindings(report, present.now) }, present.now);
   expect(first).toMatchObject({
     level: 'down',
-    title: 'dbs has no primary',
-    reason: 'no replica is in sync',
-    details: ['the replica of db on n2 is broken: no route', 'the replica of db on n3 is catching up'],
-    next: expect.stringMatching(/^Bring back the former primary/) as string,
+    title: 'dbs is down',
+    reason: 'n1 is offline, and may have the newest data',
+    details: ['node n1 is offline'],
+    next: expect.stringMatching(/^Bring back n1: power it on/) as string,
   });
-  expect(others.flatMap(({ codes }) => codes)).toEqual(['node.offline']);
+  expect(others.flatMap(({ codes }) => codes)).toEqual([]);
 });
 
 test.for([

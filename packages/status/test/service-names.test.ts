@@ -152,7 +152,7 @@ test('a failed health check is not blamed on the program that it is attached to'
     [
       "site is running on n1, n2 and n3 after a failure on n1",
       "health check failed: no answer in 5000 ms",
-      "If it is only slow, allow more time: systole service set site --check-timeout DURATION",
+      "If it is only slow, allow more time, for example: systole service set site --check-timeout 30s",
       "It has recovered. To clear this warning now, run: systole service cleanup site",
     ]
   `);

@@ -66,7 +66,8 @@ async function explain(context: Context, root: Level, words: readonly string[]):
   return exitStatus.done;
 }
 
-function checkArguments(command: Command, path: readonly string[], args: readonly string[]): void {
+/** @throws UsageError */
+export function checkArguments(command: Command, path: readonly string[], args: readonly string[]): void {
   if (command.isRaw === true) return;
   const needed = command.arguments.filter((argument) => argument.isOptional !== true);
   const last = command.arguments.at(-1);

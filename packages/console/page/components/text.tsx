@@ -3,7 +3,7 @@ import { Check, Copy } from 'lucide';
 import type { JSX } from 'preact';
 import { useContext, useState } from 'preact/hooks';
 import { ClusterContext } from '../cluster.ts';
-import { segmentsOf } from '../model/commands.ts';
+import { hasPlaceholder, segmentsOf } from '../model/commands.ts';
 import { Icon } from './icon.tsx';
 
 const copiedMs = 2000;
@@ -48,7 +48,8 @@ export function Message({ text, isInstruction = false }: MessageProps): JSX.Elem
     <>
       {segmentsOf(text).map(({ text: part, isCommand }, index) => {
         if (!isCommand) return index === 0 ? capitalized(part) : part;
-        return part.includes(' ') ? <Command key={index} text={part} /> : <code key={index}>{part}</code>;
+        const isComplete = part.includes(' ') && !hasPlaceholder(part);
+        return isComplete ? <Command key={index} text={part} /> : <code key={index}>{part}</code>;
       })}
     </>
   );

@@ -23,6 +23,10 @@ export function segmentsOf(message: string): readonly Segment[] {
   return [...segments, { text: message.slice(end), isCommand: false }].filter(({ text }) => text !== '');
 }
 
+/** Whether the user has to fill in a value that only they can choose, such as a disk. */
+export const hasPlaceholder = (text: string): boolean =>
+  / (?:BACKUP|CALENDAR|DEVICE|DIRECTORY|NODE|PATH|SITE|URL|VALUE)\b/.test(text);
+
 /** Whether an action takes a service or a node down, deletes something, or risks data. */
 export function isDestructive(draft: ConsoleDraft): boolean {
   if ('lines' in draft)

@@ -32,7 +32,11 @@ export function periodsOf({ from, to }: Period, unit: 'hour' | 'day'): readonly 
 const overlapMs = (a: Period, b: Period): number => Math.max(0, Math.min(a.to, b.to) - Math.max(a.from, b.from));
 
 /** `target` is a percentage. */
-export function rate(period: Period, { since, outages, gaps = [], removedAt = Infinity }: Availability, target: number): RatedPeriod {
+export function rate(
+  period: Period,
+  { since, outages, gaps = [], removedAt = Infinity }: Availability,
+  target: number,
+): RatedPeriod {
   const measuredMs = overlapMs(period, { from: since, to: removedAt });
   const downMs = outages.reduce((sum, outage) => sum + overlapMs(period, outage), 0);
   const gapMs = gaps.reduce((sum, gap) => sum + overlapMs(period, gap), 0);

@@ -46,7 +46,8 @@ const chipsMax = 6;
 
 /** On a phone, problems push the list off the first screen, so this summary precedes them. */
 export function ServiceChips(): JSX.Element {
-  const shown = byUrgency(useCluster().status.services).slice(0, chipsMax);
+  const services = byUrgency(useCluster().status.services);
+  const shown = services.filter(({ state }, index) => index < chipsMax || state === 'down');
   return (
     <div class="chips service-chips">
       {shown.map(({ name, state }) => (

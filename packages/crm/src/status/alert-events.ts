@@ -1,5 +1,13 @@
 /** Derives alert events from a delivered message and the CIB changes that it caused. */
-import { type Cib, factNamed, fencingFailuresAttribute, nodeFacts, isOfOperation, outcomeOfRun, resourceIdOf } from '@systole/cib';
+import {
+  type Cib,
+  factNamed,
+  fencingFailuresAttribute,
+  nodeFacts,
+  isOfOperation,
+  outcomeOfRun,
+  resourceIdOf,
+} from '@systole/cib';
 import { exitCode } from '@systole/kernel';
 import type { AlertEvent } from '../contract/alert-event.ts';
 import type { DepartedMember } from '../contract/contract.ts';

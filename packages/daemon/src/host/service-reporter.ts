@@ -8,7 +8,7 @@ import type { PeriodicCheck } from './runtime/periodic-check.ts';
 
 const checkEveryMs = 3000;
 
-type Report = Pick<StatusReport, 'jobs' | 'versions' | 'certificates' | 'quorate'>;
+type Report = Pick<StatusReport, 'jobs' | 'resources' | 'versions' | 'certificates' | 'quorate'>;
 
 interface ReporterParts {
   readonly node: Pick<ClusterNode, 'self' | 'cib' | 'controller'>;

@@ -60,6 +60,8 @@ export interface FindingFacts {
   readonly violations?: readonly Finding[];
   /** What the agents of PostgreSQL, Redis and volumes have published in node attributes. */
   readonly databases?: readonly StatusFinding[];
+  /** The deploys that have failed while no command was watching. */
+  readonly deploys?: readonly StatusFinding[];
   /** Present if the CIB is close to its size limit, or above it. */
   readonly cibSize?: Finding;
   /** Links that are down to peers that are still reachable. `isOneWay`: the peer's packets still arrive on it. */

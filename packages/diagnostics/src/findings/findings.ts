@@ -74,6 +74,7 @@ export function collectFindings(
     ...stoppedCopyFindings(report),
     ...pendingReplicaNotes(report),
     ...(facts.databases ?? []),
+    ...(facts.deploys ?? []),
     ...procedureFindings(report, now),
     ...localDataNotes(report, facts),
     ...moveNotes(report, facts),
@@ -222,7 +223,7 @@ const multipleActiveFindings = ({ ranTwice = [], resources }: StatusReport): rea
         text: `the init script of ${resource} reported it as running on ${nodes.join(' and ')} at the same time`,
         cause:
           'either its status action does not exit with 3 when it is stopped, or it ran twice (split brain) and its data may be corrupt',
-        advice: `test the script with systole ra test, and ${advice}`,
+        advice: `test the script: ${sh`systole ra test ${agent}`}; then ${advice}`,
       };
     return { ...common, level: 'error', text: `${text}: its data may be corrupt`, advice };
   });

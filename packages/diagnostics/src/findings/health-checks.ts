@@ -16,9 +16,9 @@ export function slowCheckHints(
   if (!isCheckTimeout(reasonCode)) return [];
   const command =
     part?.kind === 'program'
-      ? sh`systole service set ${part.service} --check-timeout DURATION`
-      : sh`systole resource meta ${resourceIdOf(resource)} set health-check-timeout DURATION`;
-  return [`If it is only slow, allow more time: ${command}`];
+      ? sh`systole service set ${part.service} --check-timeout 30s`
+      : sh`systole resource meta ${resourceIdOf(resource)} set health-check-timeout 30s`;
+  return [`If it is only slow, allow more time, for example: ${command}`];
 }
 
 const likelyCause = 'the likely cause is a dependency of the service, or the health check itself';

@@ -1,6 +1,8 @@
 /** Reports the jobs whose last run was not successful, or whose next run is overdue or missing. */
 import type { JobProblem, JobRow, StatusFinding, StatusReport } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import { printable, sh } from '@systole/kernel';
+import { cleanUp } from '@systole/language/edits/remedies';
 
 function remedyOf(
   { service, state, node, runs }: JobRow,
@@ -35,8 +37,18 @@ function remedyOf(
   }
 }
 
-export const jobFindings = ({ jobs = [] }: Pick<StatusReport, 'jobs'>): readonly StatusFinding[] =>
-  jobs.flatMap((job): readonly StatusFinding[] => {
+/** The problem is the result of the last run, and no other run is due because of it. */
+const isDismissible = ({ runs }: JobRow, { kind, isRepeated }: JobProblem): boolean =>
+  kind === 'failed' ||
+  (kind === 'interrupted' && isRepeated !== true) ||
+  (kind === 'missed' && runs[0]?.result === kind);
+
+export function jobFindings({
+  jobs = [],
+  resources,
+}: Pick<StatusReport, 'jobs' | 'resources'>): readonly StatusFinding[] {
+  const names = namesIn({ resources });
+  return jobs.flatMap((job): readonly StatusFinding[] => {
     const { name, resource, problem } = job;
     if (problem === undefined) return [];
     return [
@@ -45,7 +57,8 @@ export const jobFindings = ({ jobs = [] }: Pick<StatusReport, 'jobs'>): readonly
         level: 'warning',
         text: printable(`job ${name}: ${problem.text}`),
         about: { resource },
-        cures: [],
+        cures: isDismissible(job, problem) ? [{ ...cleanUp(names, resource), label: 'Dismiss' }] : [],
       },
     ];
   });
+}

@@ -7,7 +7,7 @@ import type { NetworkProblem } from './facts.ts';
 export const networkFindings = (self: string, problems: readonly NetworkProblem[] = []): readonly StatusFinding[] =>
   problems.map((problem) => ({ level: 'warning', about: {}, cures: [], ...describe(self, problem) }));
 
-const rejoin = 'stop its daemon, move /etc/systole and /var/lib/systole aside, and run systole restore BACKUP there';
+const rejoin = 'stop its daemon, move /etc/systole and /var/lib/systole aside, and run there: systole restore BACKUP';
 
 function describe(self: string, problem: NetworkProblem): Pick<StatusFinding, 'code' | 'text' | 'advice'> {
   switch (problem.type) {

@@ -5,7 +5,7 @@ import { commandFor, type ResourceNames } from '@systole/cib';
 import { listed, sh } from '@systole/kernel';
 
 const revertAdvice =
-  'find the change with systole history configurations, and revert it: systole configure undo if it is the last one, otherwise systole history restore with the number before it, which also reverts later changes';
+  'if it is the last change, run: systole configure undo; otherwise find and revert it: systole history configurations';
 
 export const rollingRestartFindings = ({
   rollingRestarts = [],

@@ -177,12 +177,12 @@ function wordsFor(
     case 'unwatched':
       return {
         text: `${unit} has no process to watch on ${nodes} ("active (exited)"), so a failure of ${name} would not be noticed`,
-        advice: `manage the unit that runs the server instead, or add a health check: ${service === undefined ? sh`systole resource meta ${resource} set health-check` : sh`systole service set ${service} --check`} URL`,
+        advice: `manage the unit that runs the server instead, or add a health check: ${service === undefined ? sh`systole resource meta ${resource} set health-check URL` : sh`systole service set ${service} --check URL`}`,
       };
     case 'stopTimeout':
       return {
         text: `${unit} has TimeoutStopSec=${detail} on ${nodes}, but the stop timeout of ${name} is shorter, so a slow shutdown would be killed`,
-        advice: `raise the timeout of its stop operation (${service === undefined ? sh`systole configure edit ${resource}` : sh`systole service set ${service} --stop-timeout DURATION`}), or lower TimeoutStopSec`,
+        advice: `lower TimeoutStopSec, or raise the timeout of its stop operation, for example: ${service === undefined ? sh`systole configure edit ${resource}` : sh`systole service set ${service} --stop-timeout 10min`}`,
       };
     case 'persistent':
       return {

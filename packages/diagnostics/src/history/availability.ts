@@ -3,7 +3,15 @@
  * the longest time afterwards. So the view of a node that was about to be fenced or isolated never counts against that
  * of the survivors. Planned stops are downtime too, because clients see no difference.
  */
-import type { Availability, AvailabilityRecord, EventRow, Outage, Period, RecordedOutage, StatusReport } from '@systole/api';
+import type {
+  Availability,
+  AvailabilityRecord,
+  EventRow,
+  Outage,
+  Period,
+  RecordedOutage,
+  StatusReport,
+} from '@systole/api';
 import { outageCount } from '@systole/api/availability';
 import { resourceIdOf } from '@systole/cib';
 import { servicesOf } from '@systole/pe/services';

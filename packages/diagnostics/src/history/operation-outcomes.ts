@@ -18,7 +18,7 @@ import {
   servicesOfConfiguration,
   withOutcome,
 } from '@systole/cib';
-import { describeOutcome, type Epoch, listed } from '@systole/kernel';
+import { byCodeUnit, describeOutcome, type Epoch, listed } from '@systole/kernel';
 import { readClusterState, servicesIn } from '@systole/pe';
 import { isUnavailable, type Service } from '@systole/pe/services';
 
@@ -56,7 +56,9 @@ export function withOperationOutcomes(replica: ReplicaState, { operation, self, 
     .reduce((result, { name, ids }) => {
       const parts = ids.flatMap((id) => primitives.get(id) ?? []);
       const ending = endingOf(cib, operation, parts, run.startedAt);
-      return ending === undefined ? result : withOutcome(result, { ...run, data: { service: name } }, { ...ending, now });
+      return ending === undefined
+        ? result
+        : withOutcome(result, { ...run, data: { service: name } }, { ...ending, now });
     }, cib);
 }
 
@@ -84,7 +86,9 @@ function endingOf(
   startedAt: number,
 ): Omit<Ending, 'now'> | undefined {
   const names = configuredNames(cib.configuration);
-  const [failure] = failuresSince(cib, startedAt).filter(({ id }) => parts.some(({ name }) => name === id));
+  const [failure] = failuresSince(cib, startedAt)
+    .filter(({ id }) => parts.some(({ name }) => name === id))
+    .toSorted((a, b) => (a.record.lastChange ?? 0) - (b.record.lastChange ?? 0) || byCodeUnit(a.node, b.node));
   if (failure !== undefined) {
     const { id, node, record } = failure;
     const cause = `${names.of(id)} failed to ${record.operation} on ${node}: ${describeOutcome(record)}`;
@@ -94,7 +98,9 @@ function endingOf(
   const down = parts.filter(isUnavailable);
   if (down.some(({ state }) => state === 'changing' || state === 'no-primary')) return undefined;
   if (down[0] !== undefined) return { result: 'failed', cause: `${names.of(down[0].name)} is not running` };
-  const moved = parts.filter(({ name, rows }) => [name, rows[0]?.within].some((id) => operation.resources.includes(id ?? '')));
+  const moved = parts.filter(({ name, rows }) =>
+    [name, rows[0]?.within].some((id) => operation.resources.includes(id ?? '')),
+  );
   const nodes = [...new Set(moved.flatMap(({ servers }) => servers))];
   const isMissed = cib.configuration.constraints.some(
     (one) =>

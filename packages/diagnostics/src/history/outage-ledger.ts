@@ -5,7 +5,13 @@ import { resourceIdOf } from '@systole/cib';
 import { isUnavailable } from '@systole/pe/services';
 import { withServiceEntries } from './availability.ts';
 import { silenceOf } from './logged-outages.ts';
-import { type ConfiguredService, entryOfService, type Observed, serviceOfEntry, wholeService } from './observed-services.ts';
+import {
+  type ConfiguredService,
+  entryOfService,
+  type Observed,
+  serviceOfEntry,
+  wholeService,
+} from './observed-services.ts';
 
 const dayMs = 86_400_000;
 /** Thirteen whole months, and the current one. */
@@ -249,7 +255,8 @@ export class OutageLedger {
   /** The next observation ends the interruption of each service that it finds up. */
   #presumeInterrupted(since: number): void {
     for (const { name, parts, firstUp, deletedAt, outages } of this.#entries.values()) {
-      if (parts !== undefined || firstUp === undefined || deletedAt !== undefined || this.#interruptions.has(name)) continue;
+      if (parts !== undefined || firstUp === undefined || deletedAt !== undefined || this.#interruptions.has(name))
+        continue;
       const last = outages.at(-1);
       this.#interruptions.set(name, last !== undefined && last.to === undefined ? last.from : since);
     }
@@ -261,7 +268,12 @@ export class OutageLedger {
     this.#revision += 1;
   }
 
-  #begin({ outages }: Entry, from: number, cause: string, kind: Pick<RecordedOutage, 'isUnreachable' | 'isUnplanned'> = {}): void {
+  #begin(
+    { outages }: Entry,
+    from: number,
+    cause: string,
+    kind: Pick<RecordedOutage, 'isUnreachable' | 'isUnplanned'> = {},
+  ): void {
     const last = outages.at(-1);
     if (last !== undefined && last.to === undefined) return;
     outages.push({

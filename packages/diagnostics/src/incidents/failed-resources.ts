@@ -225,7 +225,7 @@ function hintsFor(failure: Failure, { rows }: Service): readonly string[] {
     const part = rows[0]?.partOf;
     if (part?.kind === 'program' && (operation === 'start' || operation === 'stop'))
       return [
-        `${what}. If it needs longer, run: ${sh`systole service set ${part.service}`} --${operation}-timeout DURATION`,
+        `${what}. If it needs longer, allow more time, for example: ${sh`systole service set ${part.service}`} --${operation}-timeout 10min`,
       ];
     return [`${what}. If it needs longer, raise "op ${operation} timeout" with: ${edit}`];
   }

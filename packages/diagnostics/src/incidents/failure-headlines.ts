@@ -77,7 +77,9 @@ export function failureReason(subject: Subject, names: ResourceNames): string | 
   const same = failures.filter(({ operation }) => operation === first.operation);
   const count = same.reduce((sum, one) => sum + (one.count >= failCountInfinity ? 1 : one.count), 0);
   const hasExited = first.operation === 'monitor' && first.result?.exitCode === exitCode.notRunning;
-  const verb = hasExited ? (kind === 'address' ? 'disappeared' : 'stopped unexpectedly') : verbOf(first, kind);
+  const failed =
+    (subject.ids.length > 1 && kind === undefined ? pluralVerbs[first.operation] : undefined) ?? verbOf(first, kind);
+  const verb = hasExited ? (kind === 'address' ? 'disappeared' : 'stopped unexpectedly') : failed;
   const result = first.result === undefined ? first.reason : describeOutcome({ ...first.result, exitReason: '' });
   // Agents also return "not installed" for a masked unit or a missing user, so their own explanation is better.
   const explained = first.cause === undefined ? [] : [exitCode.installed];
@@ -105,6 +107,11 @@ const verbs: Readonly<Record<string, string>> = {
   demote: 'could not be demoted',
   migrate_to: 'failed to migrate',
   migrate_from: 'failed to migrate',
+};
+
+const pluralVerbs: Readonly<Record<string, string>> = {
+  monitor: 'failed their monitors',
+  asyncmon: 'were marked as failed',
 };
 
 const dataVerbs: Readonly<Record<string, string>> = {

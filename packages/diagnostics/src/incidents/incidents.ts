@@ -2,12 +2,14 @@
 import type { Incident, StatusFinding, StatusReport } from '@systole/api';
 import { type FindingFacts, noFacts } from '../findings/facts.ts';
 import { statusFindings } from '../findings/findings.ts';
+import { awaitedNodes } from './awaited-nodes.ts';
 import { failedResources } from './failed-resources.ts';
 import { failingDependencies } from './failing-dependencies.ts';
 import { interruptedServices } from './interrupted-services.ts';
 import { lostNodes } from './lost-nodes.ts';
 import { lostQuorum } from './lost-quorum.ts';
 import { instruction, inWords, remedyStep } from './phrases.ts';
+import { plannedAbsences } from './planned-absences.ts';
 import { Situation, summaryOf } from './situation.ts';
 import { missingPrimaries, stoppedServices } from './stopped-services.ts';
 import { postponedServices, unmonitoredServices } from './unfenced-services.ts';
@@ -31,6 +33,8 @@ export function incidentsOf(report: StatusReport, now: number, facts: FindingFac
     unreachableServices,
     failedResources,
     unmonitoredServices,
+    awaitedNodes,
+    plannedAbsences,
     lostNodes,
     postponedServices,
     missingPrimaries,
@@ -43,7 +47,7 @@ export function incidentsOf(report: StatusReport, now: number, facts: FindingFac
 const urgency: Readonly<Record<Incident['level'], number>> = { down: 0, error: 1, warning: 2, note: 3 };
 
 /** Findings whose time is that of an event. */
-const pastEvents = /^(?:fencing\.(?:done|failed|setback)|node\.rebooted|resource\.(?:twice|failures))$/u;
+const pastEvents = /^(?:fencing\.(?:done|failed|setback)|node\.rebooted|deploy\.failed|resource\.(?:twice|failures))$/u;
 
 /** Every other finding is an incident of its own, except that one is shown for all nodes that have the same. */
 function remaining(situation: Situation): readonly Incident[] {

@@ -5,6 +5,7 @@ import { certainlyOff } from '@systole/language/edits/remedies';
 import { isKnownAlive } from '../findings/fencing.ts';
 import { formatTime } from '../text/time.ts';
 import { are, distinct, instruction, inWords, remedyStep, they } from './phrases.ts';
+import { willRecover } from './planned-recovery.ts';
 import { isOutage, namesOf, type Service } from './services.ts';
 import { type Situation, summaryOf } from './situation.ts';
 
@@ -74,7 +75,8 @@ function unfenced(
   const isThere = (service: Service): boolean =>
     service.rows.some(({ nodes, flags }) => nodes.includes(name) && flags.includes('unclean'));
   const hosted = services.all.filter((service) => isOutage(service) && isThere(service));
-  const down = namesOf([...hosted, ...situation.claimStopped(isOutage)]);
+  const affected = [...hosted, ...situation.claimStopped(isOutage)];
+  const down = namesOf(affected);
   const impacted = distinct(down.map((id) => situation.names.serviceOf(id)));
   const pending = report.fencing.find((row) => row.target === name && row.state === 'pending');
   // A watchdog wait starts again after a membership change. That is no reason to bypass fencing.
@@ -101,7 +103,7 @@ function unfenced(
   const step = failure === undefined && broken.length === 0 ? remedies[0] : (confirmation ?? remedies[0]);
   const manual = step === undefined ? absence.advice && instruction(absence.advice) : remedyStep(step);
   const fast = state === 'online' ? [] : fastAmong(impacted, report);
-  const next = isAutomatic ? automaticStep(node, impacted, remedies, situation) : manual;
+  const next = isAutomatic ? automaticStep(node, affected, remedies, situation) : manual;
   return {
     ...summary,
     key: `node ${name}`,
@@ -144,10 +146,14 @@ const fastAmong = (names: readonly string[], { services = [] }: Situation['repor
 
 function automaticStep(
   { name, graceLeftMs }: NodeRow,
-  down: readonly string[],
+  affected: readonly Service[],
   remedies: Incident['remedies'],
-  { report }: Situation,
+  situation: Situation,
 ): string {
+  const { report, names } = situation;
+  const ownersOf = (services: readonly Service[]): readonly string[] =>
+    distinct(services.map((one) => names.serviceOf(one.name)));
+  const down = ownersOf(affected);
   const stranded = report.resources.flatMap(({ replication: { volume } = {} }) =>
     volume?.soleCopy === 'peer' && volume.peer === name ? volume.service : [],
   );
@@ -156,7 +162,10 @@ function automaticStep(
   if (down.length > 0 && fastAmong(down, report).length === down.length) return 'No action is needed.';
   const fence = remedies.find(({ draft }) => 'act' in draft && draft.act === 'fence');
   if (graceLeftMs !== undefined && fence !== undefined) return `Wait, or fence it now: ${fence.command}`;
+  const unplanned = ownersOf(affected.filter((one) => !willRecover(one, situation)));
+  if (unplanned.length > 0)
+    return `Bring ${name} back after it has been fenced: the cluster has no plan yet to recover ${inWords(unplanned)} without it.`;
   return down.length === 0
     ? 'No action is needed unless fencing fails.'
-    : `No action is needed: ${they(down)} will start on another node as soon as ${name} is off, if one is eligible.`;
+    : `No action is needed: ${they(down)} will start on another node as soon as ${name} is off.`;
 }

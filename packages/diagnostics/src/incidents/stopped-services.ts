@@ -42,7 +42,11 @@ export const missingPrimaries = (situation: Situation): readonly Incident[] =>
               title: `${names.serviceOf(clone)} is down`,
               reason: `its data is not mounted on any node${finding.cause === undefined ? '' : `, because ${finding.cause}`}`,
             }),
-        details: [...replicas.map(diagnosticText), ...dependentsText(dependents, [clone], names)],
+        // With a cause, the next step has been chosen from the replicas' reports, which may each suggest another.
+        details: [
+          ...replicas.map((one) => (finding.cause === undefined ? diagnosticText(one) : one.text)),
+          ...dependentsText(dependents, [clone], names),
+        ],
         next:
           finding.cause === undefined
             ? `To see why${names.partOf(clone) === undefined ? ' no instance is promoted' : ''}, run: ${sh`systole explain ${names.serviceOf(clone)}`}`

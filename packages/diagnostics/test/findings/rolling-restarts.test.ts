@@ -5,12 +5,7 @@ const roll = { resource: 'web', isRequested: false, updated: ['n2'], outdated: [
 
 test.for([
   ['running', 'roll.running', 'note', undefined],
-  [
-    'stalled',
-    'roll.stalled',
-    'error',
-    'systole configure undo if it is the last one, otherwise systole history restore',
-  ],
+  ['stalled', 'roll.stalled', 'error', 'run: systole configure undo; otherwise find and revert it'],
   ['lastInstance', 'roll.paused', 'warning', 'systole resource restart web'],
   ['noQuorum', 'roll.paused', 'warning', 'quorum'],
 ] as const)('a roll in the state %s names its nodes and the remedy', ([state, code, level, advice]) => {

@@ -1,7 +1,7 @@
 /** Compares the availability record with what a client has seen, over a series of faults and changes of the configuration. */
 import type { EventRow, Period } from '@systole/api';
 import type { ServiceState } from '@systole/pe/services';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { measureServices } from '../../src/history/availability.ts';
 import { failoversIn } from '../../src/history/failovers.ts';
@@ -77,8 +77,8 @@ class Shop {
 
 const step = fc.constantFrom('crash', 'failToStart', 'startUnhealthy', 'recover', 'recover', 'changeAddress');
 
-test('each outage that the client sees is one outage and one incident, also long after the service was removed', () => {
-  fc.assert(
+test('each outage that the client sees is one outage and one incident, also long after the service was removed', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
       const shop = new Shop();
       for (const name of [...steps, 'recover'] as const) shop.steps[name]();

@@ -94,7 +94,7 @@ describe('a failing health check', () => {
     const degraded = [{ resource: 'www', node: 'n2', reason, reasonCode, healthCheck: 'unhealthy' } as const];
     const found = incidents({ resources: [resource('www', { nodes: ['n2'] })], failures, degraded });
     expect(found).toMatchObject([{ level: 'error', title: 'www is running on n2, but is unhealthy' }]);
-    expect(found[0]?.details.join(' ')).toMatch(/dependency.*set health-check-timeout DURATION/u);
+    expect(found[0]?.details.join(' ')).toMatch(/dependency.*set health-check-timeout 30s/u);
   });
 
   test('that delays a start is named, with the way to end the wait', () => {
@@ -280,7 +280,9 @@ describe('a lost node', () => {
   });
 
   test('needs no action while it is being fenced, but offers one', () => {
-    const [incident] = incidents({ ...lost, fencing: [fencing({ actsFrom: now - 1 })] });
+    const remaining = [{ operation: 'start', resource: 'www', node: 'n1' }];
+    const transition = { state: 'busy', controller: 'dc.executing', remaining } as const;
+    const [incident] = incidents({ ...lost, transition, fencing: [fencing({ actsFrom: now - 1 })] });
     expect(incident).toMatchObject({
       level: 'down',
       title: 'www is probably down',
@@ -288,6 +290,50 @@ describe('a lost node', () => {
     });
     expect(incident?.next).toMatch(/^No action is needed/u);
     expect(incident?.remedies).not.toEqual([]);
+  });
+
+  test('is needed back if the plan only starts the standbys of a database', () => {
+    const remaining = [{ operation: 'start', resource: 'db', node: 'n1' }];
+    const [incident] = incidents({
+      nodes: lost.nodes,
+      resources: [stopped('db', { agent: 'ocf:systole:mariadb' })],
+      transition: { state: 'busy', controller: 'dc.executing', remaining },
+      fencing: [fencing({})],
+    });
+    expect(incident?.next).toMatch(/^Bring n2 back .* no plan yet to recover db/u);
+  });
+
+  test('is the one incident of all databases that wait for it, and no way to lose data is offered', () => {
+    const cause = 'n3 may have newer data; if the newer data is permanently lost, run: systole service promote db n1';
+    const resources = ['db', 'cache'].flatMap((name) =>
+      ['n1', 'n2'].map((on, index) =>
+        resource(`${name}-server:${index}`, {
+          within: name,
+          role: 'Unpromoted',
+          nodes: [on],
+          replication: { state: 'broken', cause },
+        }),
+      ),
+    );
+    const nodes = [node('n1'), node('n2'), node('n3', { state: 'offline' })];
+    const found = incidents({ nodes, resources }, { devicesFor: () => ['power'] });
+    expect(found).toMatchObject([
+      { title: 'db and cache are down', next: expect.stringMatching(/^Bring back n3: power it on/u) as string },
+    ]);
+    expect(found[0]?.remedies.map(({ label }) => label)).toEqual(['Power on']);
+    expect(JSON.stringify(found)).not.toContain('service promote');
+  });
+
+  test.for([{ standby: true }, { state: 'offline' }] as const)('needs no step during its reboot: %j', (state) => {
+    const run = { runId: 'a', kind: 'reboot', holder: 'n1', user: 'root', startedAt: 990 };
+    const found = incidents(
+      {
+        nodes: [node('n1'), node('n2', state)],
+        procedure: { ...run, node: 'n2', command: 'node reboot n2', step: 'rebooting' },
+      },
+      { departures: new Map([['n2', { at: now, text: 'it shut down gracefully', isGraceful: true }]]) },
+    );
+    expect(found).toMatchObject([{ next: expect.stringMatching(/^Wait until/u) as string, remedies: [] }]);
   });
 
   test('is confirmed manually only on the condition that it is off', () => {

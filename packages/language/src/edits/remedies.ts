@@ -75,6 +75,7 @@ export function cleanUp(names: ResourceNames, id: string, node?: string): Remedy
 
 const lineOf = ([level, verb, name]: ReturnType<ResourceNames['command']>): string => sh`${level} ${verb} ${name}`;
 
+export const deployAgain = (service: string): Remedy => remedy(`Redeploy ${service}`, { act: 'deploy', service });
 export const testDevice = (device: string): Remedy => remedy(`Test ${device}`, { act: 'testDevice', device });
 export const fenceAgain = (node: string, action: 'off' | 'reboot'): Remedy =>
   remedy('Retry fencing', { act: 'fence', node, action });

@@ -160,7 +160,11 @@ export class OperationFinisher {
       kind === 'move' && id !== undefined
         ? configuredNames(cib.configuration).command(kind, id)
         : ['resource', kind, ...resources.slice(0, 1)];
-    const ended = withOperationOutcomes(this.#crm.replica.state, { operation, self: this.#self, now: this.#wallClock() });
+    const ended = withOperationOutcomes(this.#crm.replica.state, {
+      operation,
+      self: this.#self,
+      now: this.#wallClock(),
+    });
     const command = [...words, '(ended)'].join(' ');
     const change = diff(cib, { ...ended, configuration });
     const request = { type: 'change', change, user: clusterAuthor, command } as const;

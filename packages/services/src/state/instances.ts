@@ -69,6 +69,12 @@ function stateOn(node: string, rows: readonly ResourceRow[], servers: Servers): 
   if (replication === undefined) return doubt ?? { state: 'healthy' };
   const detail = replicationLabel(replication);
   if (replication.state === 'unknown') return { state: 'unknown', isUnmonitored: true, detail };
+  const isWaiting =
+    replication.state === 'broken' &&
+    replication.volume === undefined &&
+    servers.primitives.some(({ state }) => state === 'no-primary');
+  // The report says only that it cannot take over. Its data may be intact.
+  if (isWaiting) return { state: 'degraded', detail: 'waiting for a primary' };
   const isBroken = replication.state === 'broken' || replication.state === 'invalid';
   return isBroken ? { state: 'degraded', detail } : (doubt ?? { state: 'healthy', detail });
 }

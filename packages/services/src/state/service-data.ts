@@ -224,7 +224,7 @@ export const isUnknown = ({ storage, isInferred }: Pick<ServiceData, 'storage' |
 
 /** How to settle whether a service has data. */
 export const declarationAdvice = (name: string): string =>
-  `declare where its data is: ${sh`systole service set ${name}`} with --no-data, --local-data, --shared-data, or --data DIRECTORY --disk DEVICE`;
+  `if it keeps no data, run: ${sh`systole service set ${name} --no-data`}; otherwise declare where its data is (docs/how-to/applications.md)`;
 
 /** Undefined for a service that allows duplicates, which by definition has no data of its own. */
 export function serviceData(

@@ -125,7 +125,11 @@ function stateWith(record: JobRecord, now: number, more: Partial<ResourceRow> = 
   const cib = { ...emptyCib, configuration: backup.configuration, status };
   const row = { id: 'backup-server', role: 'Started', nodes: ['n1'], managed: true, flags: [], ...more } as ResourceRow;
   const jobs = jobRows(cib, [row], now * 1000);
-  return { jobs, findings: jobFindings({ jobs }), request: () => requestRun(cib, jobs, 'backup', 'ann') };
+  return {
+    jobs,
+    findings: jobFindings({ jobs, resources: [row] }),
+    request: () => requestRun(cib, jobs, 'backup', 'ann'),
+  };
 }
 
 test('a failed run is reported until another succeeds, a cleanup dismisses it, or the job is stopped', () => {

@@ -94,7 +94,7 @@ const serviceIn = (cib: Cib): ServiceRow => {
 test('the analysis says that it assumes a service to have no data, until that has been declared', () => {
   const assumption = {
     text: 'wiki keeps no data on a local disk',
-    fix: expect.stringContaining('set wiki with --no-data') as string,
+    fix: expect.stringContaining('set wiki --no-data') as string,
   };
   const inspected = serviceIn(found(running, []));
   // Scripts and metrics keep the value of release 0.7.0.

@@ -10,7 +10,8 @@ import { Driver } from '@systole/procedures/driven/driver';
 import { turnIsTaken } from '@systole/procedures/run';
 import { stateOf } from '@systole/procedures/services';
 import { needsSupervision } from '@systole/procedures/supervise';
-import { failedDeploys } from '@systole/status/failed-deploys';
+import { diagnosticText } from '@systole/kernel';
+import { failedDeploys } from '@systole/diagnostics/findings/failed-deploys';
 import { describe, expect, test } from 'vitest';
 import { cluster, edited, fence, names, present } from '../../../status/test/resilience-support.ts';
 import { serviceNamed } from '../../src/parts.ts';
@@ -343,7 +344,7 @@ test('the status reports a failed deploy that no command has seen, until the nex
   const later = { ...present, now: present.now + 200_000 };
   const next = new Driver('n1', kinds).next({ cib, present: later, remaining: [], addressOf: (node) => node });
   const released = next !== undefined && 'cib' in next ? next.cib : expect.unreachable();
-  const warningsIn = (one: Cib): string => failedDeploys(one, later.now)[0]?.text ?? '';
+  const warningsIn = (one: Cib): string => failedDeploys(one, later.now).map(diagnosticText).join();
   expect(warningsIn(released)).toMatch(/^the last deploy of web failed: web is unmanaged/);
   const again = beginDeploy({ ...released, configuration: web.configuration }, present, { name: 'web' }, author);
   expect(warningsIn(drive(again, 'n1', listening, 'preparing to restart web').cib)).toBe('');

@@ -4,7 +4,7 @@ import { withDataRecords } from '@systole/language/draft/data-records';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { type Failure, newProcedure, withProgress } from '@systole/procedures/driven-record';
 import { stateOf } from '@systole/procedures/services';
-import { failedDeploys } from '@systole/status/failed-deploys';
+import { interruptedMigrations } from '@systole/status/interrupted-migrations';
 import { expect, test } from 'vitest';
 import { cluster, fence, names, present } from '../../../status/test/resilience-support.ts';
 import { nodesOf } from '../../src/steps/copies.ts';
@@ -36,7 +36,7 @@ const memory = { turn: node, once: { node, hasRun: false }, rollout: inTurn('web
 test('all services are marked before --once can begin, which counts as soon as the deploy is gone', () => {
   expect(guarded(withProcedure(begun, deploy))).toEqual([]);
   expect(guarded(begun)).toEqual(['web', 'worker']);
-  expect(failedDeploys(begun, present.now)[0]?.text).toContain(`was interrupted on ${node}`);
+  expect(interruptedMigrations(begun)[0]?.text).toContain(`was interrupted on ${node}`);
 });
 
 test('the success of --once removes the mark', () => {

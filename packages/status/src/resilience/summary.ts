@@ -32,7 +32,9 @@ export function summarizeLosses(losses: readonly Loss[], risks: readonly WeakPoi
       more.length === 0
         ? ''
         : ` or ${more.length === 1 ? more[0]?.name : `any of ${counted(more.length, 'other node')}`}`;
-    return { text: `would not survive the loss of ${first?.name}${others}: ${first?.text}`, fix };
+    const isOfFirst = first?.kind === 'quorum' && more.some(({ text }) => text !== first.text);
+    const problem = `${isOfFirst ? `without ${first?.name}, ` : ''}${first?.text}`;
+    return { text: `would not survive the loss of ${first?.name}${others}: ${problem}`, fix };
   });
   const retries = losses.flatMap(({ name, problems: own }) =>
     own

@@ -134,10 +134,17 @@ function rowOf({ inverse, ...record }: ConfigurationRecord, { status }: Cib): Co
   const row = record.command === undefined ? record : { ...record, command: maskCommandLine(record.command) };
   const procedure = editedProcedure(inverse);
   const ending = (procedure && outcomeOfRun(status, procedure.runId)) ?? storedOutcome(inverse);
-  const outcome = ending && { runId: ending.runId, kind: ending.kind, result: ending.result, ...defined({ cause: ending.cause }) };
+  const outcome = ending && {
+    runId: ending.runId,
+    kind: ending.kind,
+    result: ending.result,
+    ...defined({ cause: ending.cause }),
+  };
   if (procedure === undefined) return { ...row, ...defined({ outcome }) };
   const run = { runId: procedure.runId, command: maskCommandLine(procedure.command) };
-  const rollback = isRollingBack(procedure) ? ({ runId: run.runId, kind: procedure.kind, result: 'rolledBack' } as const) : undefined;
+  const rollback = isRollingBack(procedure)
+    ? ({ runId: run.runId, kind: procedure.kind, result: 'rolledBack' } as const)
+    : undefined;
   return { ...row, procedure: run, ...defined({ disabled: disabledBy(procedure), outcome: outcome ?? rollback }) };
 }
 

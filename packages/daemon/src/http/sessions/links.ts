@@ -37,7 +37,7 @@ export class Links<Guest> {
     if (link.used !== undefined) {
       const minutes = Math.round((now - link.used.at) / 60_000);
       return fail(
-        `this link was used ${minutes === 0 ? 'just now' : `${minutes} minutes ago`} from ${link.used.from}; ${another}`,
+        `this link was used ${minutes === 0 ? 'just now' : `${minutes} min ago`} from ${link.used.from}; ${another}`,
       );
     }
     if (link.until <= now) return fail(`this sign-in link has expired; ${another}`);
