@@ -148,7 +148,7 @@ describe('services that Pacemaker runs', skipIf(reason), () => {
       await lab.settled(nodes, 120_000);
 
       const plain = await lab.trySystole('n1', ['--dry-run', 'cib', 'import', saved]);
-      expect(plain.stderr).toMatch(/demote db:\d from n\d[^]*stop web on n\d[^]*cib import --adopt/u);
+      expect(plain.stderr).toMatch(/demote db:\d (?:on|from) n\d[^]*stop web on n\d[^]*cib import --adopt/u);
       const adopted = await lab.trySystole('n1', ['cib', 'import', '--adopt', saved]);
       expect(adopted.code).toBe(0);
       expect(adopted.stderr).toMatch(/^warning: after this, without fencing, a failover waits .*\n$/u);

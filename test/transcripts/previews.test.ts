@@ -135,8 +135,10 @@ test('a possible move has no such warning', async () => {
 test('the preview of fencing does not claim that the node was lost', async () => {
   const cluster = await running(`${shop}\nprimitive power stonith:fence_dummy`);
   await cluster.shell('--force configure property fencing-enabled=true');
-  const { steps } = await cluster.post<Plan>(consoleRoutes.plan, { act: 'fence', node: 'n2', action: 'reboot' });
-  expect(steps.map(({ text }) => text)).toContain('fence n2 (reboot)');
+  for (const action of ['reboot', 'off']) {
+    const { steps } = await cluster.post<Plan>(consoleRoutes.plan, { act: 'fence', node: 'n2', action });
+    expect(steps.map(({ text }) => text)).toContain(`fence n2 (${action})`);
+  }
 });
 
 test('a change of only a secret can be reverted', async () => {
@@ -144,4 +146,43 @@ test('a change of only a secret can be reverted', async () => {
   expect(await cluster.shell('resource param db set passwd second')).toBeUndefined();
   expect(await cluster.shell(`history revert ${epochOf(cluster)}`)).toBeUndefined();
   expect(JSON.stringify(cluster.nodes.node('n1').cib.configuration)).toContain('"first"');
+});
+
+test('a move that fails reports the failed start, and a second try names that failure', async () => {
+  const cluster = await running(
+    `${shop}\nprimitive ip ocf:heartbeat:Dummy\ngroup store ip shop\nlocation home store 9: n1`,
+  );
+  cluster.failsToStart = (resource, name) => resource === 'shop' && name === 'n2';
+  const draft = { lines: ['resource move store n2'] };
+  expect((await cluster.consoleOutcome(draft)).text).toMatch(/start.* on n2 failed/);
+  const { findings } = await cluster.post<Plan>(consoleRoutes.plan, draft);
+  expect(findings.map(({ text }) => text).join()).toMatch(/cannot move to n2 \((?!.*colocation).*fail/);
+});
+
+test('the undo of a move is a conflict once someone has moved the service again', async () => {
+  const cluster = await running(`${shop}\nrsc_defaults resource-stickiness=100`);
+  const draft = { lines: ['resource move shop n2'] };
+  const { back = expect.unreachable() } = await cluster.post<Plan>(consoleRoutes.plan, draft);
+  await cluster.consoleOutcome(draft);
+  expect((await cluster.post<Plan>(consoleRoutes.plan, back)).steps).toMatchObject([{ from: 'n2', to: 'n1' }]);
+  await cluster.shell('--wait resource move shop n3');
+  expect(await cluster.console(back)).toContain('shop has left n2 since');
+});
+
+test('an overwrite replaces only the values that its user has changed', async () => {
+  const statement = (values: string): string => `configure primitive db ocf:heartbeat:Dummy params ${values}`;
+  const cluster = await running('primitive db ocf:heartbeat:Dummy params state=old fake=old');
+  const draft = { lines: [statement('state=mine fake=old')], base: epochOf(cluster) };
+  cluster.edit(statement('state=theirs fake=theirs'));
+  expect(await cluster.console(draft)).toContain('someone else has changed');
+  expect(await cluster.console({ ...draft, overwrites: true })).toBeUndefined();
+  expect(cluster.configuration).toContain('state=mine fake=theirs');
+});
+
+test.for(['false', 'true'])('the cleanup of a service that is down starts it, with self-healing=%s', async (heals) => {
+  const cluster = await running(`${shop} self-healing=${heals}`);
+  cluster.failsToStart = () => true;
+  await cluster.shell('resource restart shop');
+  const { steps } = await cluster.post<Plan>(consoleRoutes.plan, { act: 'cleanUp', resource: 'shop' });
+  expect(steps).toMatchObject([{ text: expect.stringMatching(/^(?:start|recover) shop/), isAnyway: false }]);
 });

@@ -12,10 +12,13 @@ const literals = <Word extends string>(...words: readonly Word[]) =>
 /** Drafts are typed or pasted. Anything longer should be loaded from a file with the shell. */
 const draftLinesMax = 500;
 
+const edited = { base: Type.Optional(epoch), overwrites: Type.Optional(Type.Literal(true)) };
+
 const draft = Type.Union([
   strictObject({
     lines: Type.Array(Type.String({ maxLength: 65_536 }), { minItems: 1, maxItems: draftLinesMax }),
-    base: Type.Optional(epoch),
+    ...edited,
+    expected: Type.Optional(strictObject({ resource: name, node: name })),
   }),
   strictObject({ undo: epoch }),
   strictObject({ act: Type.Literal('cleanUp'), resource: name, node: Type.Optional(name) }),
@@ -30,7 +33,7 @@ const draft = Type.Union([
     act: Type.Literal('define'),
     service: name,
     definition: Type.Object({}),
-    base: Type.Optional(epoch),
+    ...edited,
   }),
   strictObject({ act: literals('remove', 'publish', 'run'), service: name }),
 ]);

@@ -205,7 +205,14 @@ export type ServiceDraft =
   /** Without `release`, it restarts the service with the installed one. */
   | { readonly act: 'deploy'; readonly service: string; readonly release?: Release }
   /** Adds a service or, with `base`, merges what the user has changed in its definition of that epoch into the current one. */
-  | { readonly act: 'define'; readonly service: string; readonly definition: ServiceDefinition; readonly base?: number }
+  | {
+      readonly act: 'define';
+      readonly service: string;
+      readonly definition: ServiceDefinition;
+      readonly base?: number;
+      /** The user's values win a conflict. */
+      readonly overwrites?: true;
+    }
   | { readonly act: 'remove' | 'publish' | 'run'; readonly service: string };
 
 export type ConsoleDraft = Draft | ServiceDraft;

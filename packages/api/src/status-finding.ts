@@ -29,9 +29,15 @@ export interface Remedy {
 export type Draft =
   /**
    * Shell commands that only edit the configuration: `node standby n1`, `configure primitive …`. They apply to the
-   * configuration of the epoch `base`, which the user has edited, and the result is merged into the current one.
+   * configuration of the epoch `base`, which the user has edited, and the result is merged into the current one. With
+   * `overwrites`, the user's values win a conflict. The draft is refused unless the `expected` resource is on that node.
    */
-  | { readonly lines: readonly string[]; readonly base?: number }
+  | {
+      readonly lines: readonly string[];
+      readonly base?: number;
+      readonly overwrites?: true;
+      readonly expected?: { readonly resource: string; readonly node: string };
+    }
   /** Restores the configuration of this epoch. */
   | { readonly undo: number }
   /** Reverts the command that has produced this epoch, and keeps later changes. */

@@ -68,7 +68,7 @@ describe('the history pages', { ...skipIf(unmet), timeout }, () => {
     expect(await page.getByLabel(/^Statements/).inputValue()).toBe('primitive db ocf:systole:dummy params delay=2');
     expect(daemon.previews.at(-1)).toMatchObject({ base: 41 });
     await page.getByRole('button', { name: 'Overwrite with my input' }).click();
-    await expect.poll(() => daemon.previews.at(-1), { timeout }).toMatchObject({ base: 42 });
+    await expect.poll(() => daemon.previews.at(-1), { timeout }).toMatchObject({ base: 41, overwrites: true });
   });
 
   test("availability updates by itself, and its days are those of the browser's time zone", async () => {

@@ -66,7 +66,7 @@ function Editor({
     return name === '' || isTaken || form.data === undefined ? [] : [`configure ${added}`];
   };
   const lines = linesOfInput();
-  const draft = lines.length === 0 ? undefined : { lines, ...(item && { base: base.epoch }) };
+  const draft = lines.length === 0 ? undefined : { lines, ...(item && editing.merging) };
   const { findings, error } = useCheck(draft);
   const onFulfilled =
     id === undefined ? () => navigate(isText ? '/configuration' : pathTo('resource', name)) : editing.discard;

@@ -14,23 +14,27 @@ export interface Editing<Value> {
   /** The live version until the user types, and from then on the one at which they began. */
   readonly base: Version<Value>;
   readonly edits: Edits;
+  /** The fields of a draft that tell the node how to merge it. */
+  readonly merging: { readonly base: number; readonly overwrites?: true };
   readonly isOutdated: boolean;
   readonly change: (edits: Edits) => void;
   readonly discard: () => void;
-  /** Applies the input to the live version from now on. */
+  /** Lets the values that the user has changed replace those of the live version. A later change of it is a conflict again. */
   readonly overwrite: () => void;
 }
 
 export function useEditing<Value>(live: Version<Value>): Editing<Value> {
-  const [typed, setTyped] = useState<Pick<Editing<Value>, 'base' | 'edits'>>();
-  const { base = live, edits = {} } = typed ?? {};
+  const [typed, setTyped] = useState<Pick<Editing<Value>, 'base' | 'edits'> & { readonly overwritten?: string }>();
+  const { base = live, edits = {}, overwritten } = typed ?? {};
+  const overwrites = overwritten === JSON.stringify(live.value);
   return {
     base,
     edits,
-    isOutdated: JSON.stringify(base.value) !== JSON.stringify(live.value),
-    change: (more) => setTyped((last) => ({ base: last?.base ?? live, edits: { ...last?.edits, ...more } })),
+    merging: { base: base.epoch, ...(overwrites && { overwrites }) },
+    isOutdated: !overwrites && JSON.stringify(base.value) !== JSON.stringify(live.value),
+    change: (more) => setTyped((last) => ({ base: live, ...last, edits: { ...last?.edits, ...more } })),
     discard: () => setTyped(undefined),
-    overwrite: () => setTyped({ base: live, edits }),
+    overwrite: () => setTyped({ base, edits, overwritten: JSON.stringify(live.value) }),
   };
 }
 

@@ -42,7 +42,7 @@ function Form({ form: { options, service, epoch } }: { readonly form: ServiceFor
     setRefusal(undefined);
     open?.({
       label: `${service === undefined ? 'Add' : 'Change'} ${name}`,
-      draft: { act: 'define', service: name, definition, ...(service && { base: editing.base.epoch }) },
+      draft: { act: 'define', service: name, definition, ...(service && editing.merging) },
       onRefused: setRefusal,
       onFulfilled: () => navigate(pathTo('resource', name)),
     });

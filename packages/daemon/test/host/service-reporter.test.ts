@@ -17,7 +17,7 @@ async function published(attributes: Readonly<Record<string, string>>, more: Par
   const reporter = serviceReporter({
     node: { self: 'n1', cib } as ClusterNode,
     wall: () => 0,
-    report: () => Promise.resolve({ quorate: true, ...serviceVersions(cib), ...more }),
+    report: () => Promise.resolve({ quorate: true, resources: [], ...serviceVersions(cib), ...more }),
     publish: (update) => Promise.resolve(updates.push(update)),
   });
   for (let check = 0; check < 2; check++) {

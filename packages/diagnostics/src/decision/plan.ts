@@ -8,9 +8,10 @@ import {
   resourceIdOf,
   type ResourceNames,
 } from '@systole/cib';
-import { applyTransition, type Change, type Decision, laterChanges, schedule, summarize } from '@systole/pe';
+import { type Change, type Decision, laterChanges, schedule, summarize } from '@systole/pe';
 import { fromConfiguration, type Item } from '@systole/language/model/items';
 import { readValue } from '@systole/language/model/values';
+import { executed, reportsOfNewReplicas } from './after-transition.ts';
 import { changedStatements, diffItems } from './diff.ts';
 import { withExpectedVersions } from './expected-versions.ts';
 import { partChangeText } from './part-changes.ts';
@@ -76,27 +77,49 @@ interface Course {
 
 export function courseOf(cib: Cib, { now, timeZone }: Present, names: ResourceNames): Course {
   const decision = schedule(policyInput(cib, 'recorded'), { now, timeZone });
-  const changes = [...changesIn(decision, names)];
+  let changes = changesIn(decision, names);
   // The first decision describes a restart to its end, and a simulation would repeat it.
   const isRestarting =
     laterChanges(decision).length > 0 || pendingOperations(cib.configuration).some(({ kind }) => kind === 'restart');
   let [state, last] = [cib, decision];
   for (let round = 1; round < transitionsMax && !isRestarting && last.transition.actions.length > 0; round += 1) {
-    state = applyTransition(state, last.transition, { at: last.clusterState.now }).cib;
+    const { cib: next, postponed } = executed(state, last);
+    state = next;
     last = schedule(policyInput(state, 'recorded'), { now, timeZone, omitsRetries: true });
-    const known = new Set(changes.map(changeKey));
-    changes.push(...summarize(last, names).filter((one) => one.blocked !== true && !known.has(changeKey(one))));
+    changes = joined(
+      changes,
+      summarize(last, names).filter(({ blocked }) => blocked !== true),
+      postponed,
+    );
   }
   return { decision, changes, caveats: undecidedPrimaries(decision, changes, names) };
 }
 
+/** Adds the changes of the next transition. They replace what the previous one has `postponed`. */
+function joined(
+  earlier: readonly Change[],
+  later: readonly Change[],
+  postponed: ReadonlySet<string>,
+): readonly Change[] {
+  const added = new Map(later.map((one) => [changeKey(one), one]));
+  const revised = earlier.flatMap((one) => {
+    if (added.delete(changeKey(one)) || !postponed.has(resourceIdOf(one.rsc ?? ''))) return one;
+    const [key, start] = [...added].find(([, { change, rsc }]) => change === 'start' && rsc === one.rsc) ?? [];
+    if (key === undefined || start?.to === undefined) return one.change === 'promote' ? [] : one;
+    added.delete(key);
+    return { ...one, to: start.to };
+  });
+  return [...revised, ...added.values()];
+}
+
 /** An instance gets its promotion score only when it runs, and that score may decide which one is promoted. */
-function undecidedPrimaries(
-  { clusterState }: Decision,
-  changes: readonly Change[],
-  names: ResourceNames,
-): readonly string[] {
-  const promotable = new Set(clusterState.primitives.filter((one) => one.isPromotable).map(({ configId }) => configId));
+function undecidedPrimaries(decision: Decision, changes: readonly Change[], names: ResourceNames): readonly string[] {
+  const expected = new Set(reportsOfNewReplicas(decision).map(({ resource }) => resource));
+  const promotable = new Set(
+    decision.clusterState.primitives.flatMap(({ isPromotable, configId }) =>
+      isPromotable && !expected.has(configId) ? configId : [],
+    ),
+  );
   const started = changes.flatMap(({ change, rsc = '', blocked }) =>
     (change === 'start' || change === 'move') && blocked !== true && promotable.has(resourceIdOf(rsc))
       ? names.of(resourceIdOf(rsc))
@@ -176,6 +199,8 @@ export function changeText(change: Change, cib?: Cib, names: ResourceNames = pla
   const role = (name: string | undefined): string => (name === undefined || isDeleted ? '' : ` (${name})`);
   const from = change.from === undefined ? '' : `${change.from}${role(change.from_role)}`;
   const to = change.to === undefined ? '' : `${change.to}${role(change.to_role)}`;
+  if (change.from === change.to && (change.change === 'promote' || change.change === 'demote'))
+    return `${change.change} ${change.rsc ?? ''} on ${change.to ?? ''}${blocked}${reason}`;
   const where = from === to || to === '' ? ` on ${from}` : from === '' ? ` on ${to}` : ` from ${from} to ${to}`;
   return `${change.change} ${change.rsc ?? ''}${where}${blocked}${reason}`;
 }

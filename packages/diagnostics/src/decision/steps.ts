@@ -27,14 +27,16 @@ const explainedMax = 50;
 interface Requested {
   /** Its stops are presented as restarts. */
   readonly isRestart?: boolean;
-  readonly fenced?: string | undefined;
+  /** A retry that is due anyway is also what a cleanup of these resources asks for. */
+  readonly cleaned?: readonly string[];
+  readonly fenced?: { readonly node: string; readonly action: NonNullable<Change['fence']> } | undefined;
 }
 
 export function stepsOf(
   before: Cib,
   after: Cib,
   present: Present,
-  { isRestart = false, fenced }: Requested = {},
+  { isRestart = false, cleaned = [], fenced }: Requested = {},
 ): Required<Pick<Plan, 'steps' | 'caveats'>> {
   const names = namesInPlan(before, after);
   const anyway = new Set(courseOf(before, present, names).changes.map(changeKey));
@@ -45,10 +47,11 @@ export function stepsOf(
   const rolling = new Set(laterChanges(decision).map(({ rsc = '' }) => resourceIdOf(rsc)));
   const steps = changes.map((planned): PlanStep => {
     const { reason: _reason, ...bare } = planned;
-    const change = isRestart ? asRestart(bare) : bare.change === 'fence' && bare.node === fenced ? bare : planned;
+    const isFenced = fenced !== undefined && bare.change === 'fence' && bare.node === fenced.node;
+    const change = isRestart ? asRestart(bare) : isFenced ? { ...bare, fence: fenced.action } : planned;
     const text = changeText(change, after, names);
-    const isAnyway = anyway.has(changeKey(change));
     const resource = resourceIdOf(change.rsc ?? '');
+    const isAnyway = anyway.has(changeKey(change)) && !cleaned.includes(resource);
     const isInterrupted = ['move', 'restart', 'recover'].includes(change.change) && !rolling.has(resource);
     const why =
       isRestart || isAnyway || explained++ >= explainedMax

@@ -1,18 +1,10 @@
 /** Predicts which running services the policy engine could not recover after the loss of a node. */
 import { canTakeOver, type Cib, type NodeState, policyInput, resourceIdOf } from '@systole/cib';
 import { defined, invariant } from '@systole/kernel';
-import {
-  applyTransition,
-  type ClusterState,
-  type Decision,
-  explain,
-  inject,
-  readClusterState,
-  schedule,
-  servicesIn,
-} from '@systole/pe';
+import { type ClusterState, type Decision, explain, inject, readClusterState, schedule, servicesIn } from '@systole/pe';
 import { isKnownToRun, type Service } from '@systole/pe/services';
 import { type Replica, replicasIn } from '../findings/replicas.ts';
+import { executed } from './after-transition.ts';
 import { namesOf } from './names.ts';
 import { checkTestedBy, nodeChecks, withPassingChecks } from './node-checks.ts';
 import { describeOwnConstraint } from './own-constraints.ts';
@@ -232,8 +224,8 @@ function afterTransitions(given: Cib, when: Planning): Cib {
 
 /** Returns the same object if there is nothing to do. */
 function afterTransition(cib: Cib, when: Planning): Cib {
-  const { transition, clusterState } = schedule(policyInput(cib, 'recorded'), when);
-  return transition.actions.length === 0 ? cib : applyTransition(cib, transition, { at: clusterState.now }).cib;
+  const decision = schedule(policyInput(cib, 'recorded'), when);
+  return decision.transition.actions.length === 0 ? cib : executed(cib, decision).cib;
 }
 
 function causeOf(decision: Decision, resource: string, lostNode: string): Pick<StrandedCause, 'held' | 'obstacles'> {

@@ -20,11 +20,15 @@ export function moveObstacles(before: Cib, after: Cib, present: Present): readon
   );
 }
 
+const isOwnBan = ({ type, score }: { readonly type: string; readonly score: number }): boolean =>
+  score < 0 && type !== 'colocation';
+
 /** Undefined unless the node is ruled out for all that the resource consists of. */
 export function obstacleTo(decision: Decision, resource: string, node: string): string | undefined {
   const names = namesOf(decision);
   const places = explain(decision, resource, node, names)?.instances.flatMap(({ nodes }) => nodes) ?? [];
-  const [first] = places;
+  // The other members of a group only follow the one that has the obstacle.
+  const first = places.find(({ contributions }) => contributions.some(isOwnBan)) ?? places[0];
   if (
     first === undefined ||
     places.some(({ isChosen, obstacle, score }) => isChosen || (obstacle === undefined && score !== undefined))

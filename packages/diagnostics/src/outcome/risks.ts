@@ -25,8 +25,12 @@ interface Risks {
 export function risksOf(preview: ResiliencePreview, status: StatusReport | undefined): Risks {
   const { lowered, weakPoints = [], standbyProblems = [], unchecked = [] } = preview;
   const names = namesIn(status ?? { resources: [] });
+  const hasStandbys = (resource: string): boolean =>
+    status?.services?.some(
+      ({ resources, instances }) => resources.includes(resource) && instances.some(({ role }) => role !== undefined),
+    ) === true;
   const moves = standbyProblems.map(({ kind, resource, node, text, fix }) => ({
-    text: `${names.serviceOf(resource)} would move to ${node}, but ${text}`,
+    text: `${names.serviceOf(resource)} would ${hasStandbys(resource) ? 'run on' : 'move to'} ${node}, but ${text}`,
     fix,
     interrupts: kind === 'command' ? resource : undefined,
   }));

@@ -128,10 +128,11 @@ export function verdictOf({ wanted, change, isForced }: Request, now: Snapshot):
   );
   const added = wanted === undefined ? created(before.cib.configuration, after.configuration).unmet(now.status) : [];
   const causes = failures.map((one) => describeFailure(one, names));
+  const reasons = [...causes.filter((one) => !unmet.some((text) => text.includes(one))), ...(forecast.obstacles ?? [])];
   const problems = [
     lost.length > 0
       ? { headline: `the change stopped ${servicesNamed(now.status, lost)}`, unmet: [...unmet, ...causes] }
-      : headed(unreached, [...unmet, ...(unmet.length > 0 ? (forecast.obstacles ?? []) : []), ...added]),
+      : headed(unreached, [...unmet, ...(unmet.length > 0 ? reasons : []), ...added]),
     headed('the change was saved, but not applied everywhere', stalled),
     headed('the restart has finished, but clients are not served', isForced ? [] : unreachable),
     { ...headed(killedHeadline, killedPrograms(before, now.status, isOwn)), isOnlyKilled: true as const },

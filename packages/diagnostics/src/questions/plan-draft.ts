@@ -119,7 +119,8 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
   const difference = differenceTo(seenAfter);
   const { steps, caveats } = stepsOf(cib, after, present, {
     isRestart: isRestart(draft),
-    fenced: 'act' in draft && draft.act === 'fence' ? draft.node : undefined,
+    fenced: 'act' in draft && draft.act === 'fence' ? draft : undefined,
+    cleaned: cleanUpsOf(draft, input).flatMap(({ resource }) => (resource === undefined ? [] : resourceIdOf(resource))),
   });
   const change = configuration === cib.configuration ? undefined : diff(cib, { ...cib, configuration });
   const beyond = beyondOperating(cib.configuration, configuration);
@@ -238,8 +239,18 @@ function temporaryOf(
   if (begun === undefined) return {};
   const [id = ''] = begun.resources;
   const [from, ...more] = begun.kind === 'move' && other === undefined ? placesOf(status.resources, id) : [];
-  const back = from === undefined || more.length > 0 ? {} : { back: { lines: [sh`resource move ${id} ${from}`] } };
-  return { isTemporary: true, ...back };
+  if (from === undefined || more.length > 0) return { isTemporary: true };
+  const target = after.constraints.find((one) => begun.ids.includes(one.id));
+  const node = target?.kind === 'location' && (target.score ?? 0) > 0 ? target.node : undefined;
+  const expected = node === undefined ? undefined : { resource: id, node };
+  return { isTemporary: true, back: { lines: [sh`resource move ${id} ${from}`], ...defined({ expected }) } };
+}
+
+/** @throws SystoleError `conflict` if the draft would undo another move than its own. */
+function needExpectedPlace({ expected }: Extract<Draft, { lines: unknown }>, status: OperationStatus): void {
+  if (expected === undefined || placesOf(status.resources, expected.resource).includes(expected.node)) return;
+  const name = namesIn(status).serviceOf(expected.resource);
+  throw new SystoleError('conflict', `the move cannot be undone, because ${name} has left ${expected.node} since`);
 }
 
 /** Applies the draft. Durations in it start at `now`. */
@@ -250,19 +261,28 @@ function outcomeOf(
 ): { readonly after: Cib; readonly attributes: readonly AttributeUpdate[] } {
   if (!('lines' in draft)) return { after: afterAction(draft, input), attributes: [] };
   const { cib, status, earlier } = input;
+  needExpectedPlace(draft, status);
   const base = earlier === undefined ? cib : { ...cib, configuration: earlier };
   const { draft: edited, attributes } = editByLines(base, draft.lines, factsOf(status, now));
-  const configuration = merged(cib, base, keepingSecrets(base.configuration, edited.finish()));
+  const configuration = merged(cib, base, keepingSecrets(base.configuration, edited.finish()), draft.overwrites);
   return { after: attributes.reduce(withAttributeUpdate, { ...cib, configuration }), attributes };
 }
 
 /** Applies what the user has changed in `base` to the current configuration, as the shell commits an edit. */
-function merged(cib: Cib, base: Cib, configuration: Configuration): Configuration {
+function merged(cib: Cib, base: Cib, configuration: Configuration, overwrites = false): Configuration {
   if (base === cib) return configuration;
-  const applied = applyChange(cib, diff(base, { ...base, configuration }));
+  const own = diff(base, { ...base, configuration });
+  const applied = applyChange(overwrites ? withoutConflicts(cib, base, own) : cib, own);
   if (applied.ok) return applied.value.configuration;
   throw new SystoleError('conflict', 'someone else has changed the same settings since you began editing');
 }
+
+/** Of what others have changed since `base`, keeps everything that does not conflict with the user's `own` change. */
+const withoutConflicts = (cib: Cib, base: Cib, own: Change): Cib =>
+  diff(base, cib).edits.reduce((kept, edit) => {
+    const next = applyChange(kept, { base: own.base, edits: [edit] });
+    return next.ok && applyChange(next.value, own).ok ? next.value : kept;
+  }, base);
 
 /** A statement replaces the whole resource or constraint, so after a merge it must also have what others have changed. */
 function equivalentLines(lines: readonly string[], { earlier }: PlanInput, after: Configuration): readonly string[] {
@@ -279,7 +299,11 @@ function equivalentLines(lines: readonly string[], { earlier }: PlanInput, after
   });
 }
 
-function afterAction(draft: Exclude<Draft, { lines: unknown }>, { cib, present, earlier, status }: PlanInput): Cib {
+const cleanUpsOf = (draft: Draft, { status }: PlanInput): readonly CleanUpTarget[] =>
+  'act' in draft && draft.act === 'cleanUp' ? cleanUpTargets(status.resources, draft) : [];
+
+function afterAction(draft: Exclude<Draft, { lines: unknown }>, input: PlanInput): Cib {
+  const { cib, present, earlier } = input;
   if ('undo' in draft || 'revert' in draft) return earlier === undefined ? cib : { ...cib, configuration: earlier };
   if ('whatIf' in draft) return injected(cib, draft.whatIf, present);
   switch (draft.act) {
@@ -288,7 +312,7 @@ function afterAction(draft: Exclude<Draft, { lines: unknown }>, { cib, present, 
     case 'confirmDown':
       return injected(cib, { nodesDown: [draft.node] }, present);
     case 'cleanUp':
-      return cleanUpTargets(status.resources, draft).reduce(withoutFailures, cib);
+      return cleanUpsOf(draft, input).reduce(withoutFailures, cib);
     default:
       return cib;
   }

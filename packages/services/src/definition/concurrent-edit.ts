@@ -57,12 +57,13 @@ export function needNoLostChange(
 /**
  * The user was shown `base` with its secrets masked, and has entered `edited`. The result has the masks of `live`.
  *
- * @throws SystoleError `conflict` if someone else has changed the same option or variable.
+ * @throws SystoleError `conflict` if someone else has changed the same option or variable, unless the user `overwrites` that.
  */
-export function withEdits(live: Definition, base: Definition, edited: Definition): Definition {
+export function withEdits(live: Definition, base: Definition, edited: Definition, overwrites = false): Definition {
   const [shown, masked] = [withoutSecrets(base), withoutSecrets(live)];
   const lost = lostSettings(settingsOf(base), settingsOf(live), changed(settingsOf(shown), settingsOf(edited)));
-  if (lost !== '') throw new SystoleError('conflict', `someone else has changed ${lost} since you began editing`);
+  if (lost !== '' && !overwrites)
+    throw new SystoleError('conflict', `someone else has changed ${lost} since you began editing`);
   const env = Object.keys({ ...masked.env, ...edited.env }).flatMap((name) => {
     const value = (shown.env?.[name] === edited.env?.[name] ? masked : edited).env?.[name];
     return value === undefined ? [] : [[name, value] as const];

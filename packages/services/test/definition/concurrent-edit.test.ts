@@ -54,3 +54,9 @@ test('a command that has waited replaces no value that was set meanwhile, but ma
   expect(change({ check: 'b', env: { A: '2', B: '3' } })).not.toThrow();
   expect(() => changing(first, { ...first, check: 'b' }, { ...first, check: 'c' })).toThrow('check');
 });
+
+test('an overwrite wins a conflict, and keeps the variables that only someone else has changed', () => {
+  const live = { ...base, env: { KEY: 'first', PORT: '81', LOG_LEVEL: 'debug' } };
+  const { env } = withEdits(live, base, { ...shown, env: { ...shown.env, PORT: '82' } }, true);
+  expect(env).toEqual({ KEY: '******', PORT: '82', LOG_LEVEL: 'debug' });
+});

@@ -2,12 +2,12 @@
 import type { ConsoleDraft, StatusFinding, StatusReport } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
 
-/** New errors, a rolling restart that has paused, and the constraint of a move that the cluster could not remove. */
+/** New errors and failures, a rolling restart that has paused, and the constraint of a move that the cluster could not remove. */
 export function newProblems(draft: ConsoleDraft, before: StatusReport, now: StatusReport): readonly StatusFinding[] {
   const known = new Set(before.troubles?.map(({ text }) => text));
   return (now.troubles ?? []).filter(
     (one) =>
-      (one.level === 'error' || ['roll.paused', 'move.leftover'].includes(one.code)) &&
+      (one.level === 'error' || ['resource.failures', 'roll.paused', 'move.leftover'].includes(one.code)) &&
       !known.has(one.text) &&
       addsToOutcome(one, draft, now),
   );

@@ -72,7 +72,12 @@ export function prepareCommand(backend: Pick<Backend, 'node'>, draft: ServiceDra
   const definition =
     draft.base === undefined
       ? validDefinition(name, draft.definition)
-      : withEdits(current, existing(configurationAt(backend, draft.base), name), validOptions(draft.definition));
+      : withEdits(
+          current,
+          existing(configurationAt(backend, draft.base), name),
+          validOptions(draft.definition),
+          draft.overwrites,
+        );
   const commandLine = equivalentCommand(configuration, name, definition);
   return {
     command: { verb: 'match', name, commandLine, definition, seen: isNew ? {} : { definition: current } },
