@@ -50,7 +50,17 @@ export interface ServiceMatch {
 
 /** A `service` command of the shell. `match` adds or changes a service, as an entry of a stack file does. */
 export interface ServiceCommandRequest {
-  readonly verb: 'add' | 'match' | 'set' | 'remove' | 'deploy' | 'publish' | 'run' | 'replace-copy' | 'rotate-password';
+  readonly verb:
+    | 'add'
+    | 'match'
+    | 'set'
+    | 'remove'
+    | 'restart'
+    | 'deploy'
+    | 'publish'
+    | 'run'
+    | 'replace-copy'
+    | 'rotate-password';
   readonly name: string;
   /** For the status and the history. */
   readonly commandLine: string;
@@ -100,7 +110,18 @@ const word = Type.String({ maxLength: 4096 });
 const [words, flag] = [Type.Optional(Type.Array(word)), Type.Optional(Type.Boolean())];
 
 const commandSchema = strictObject({
-  verb: Type.Enum(['add', 'match', 'set', 'remove', 'deploy', 'publish', 'run', 'replace-copy', 'rotate-password']),
+  verb: Type.Enum([
+    'add',
+    'match',
+    'set',
+    'remove',
+    'deploy',
+    'publish',
+    'run',
+    'replace-copy',
+    'rotate-password',
+    'restart',
+  ]),
   name: word,
   commandLine: Type.String({ minLength: 1, maxLength: 3000 }),
   definition: Type.Optional(Type.Object({})),

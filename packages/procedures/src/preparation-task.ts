@@ -1,5 +1,6 @@
-/** The input and the result of the task with which a node prepares itself for a database. Neither has a secret. */
-import type { DatabaseName } from '@systole/cib';
+/** The input and the result of the task with which a node prepares itself for a database. Only `settings` may have secrets. */
+import type { DatabaseName, ServerSettings, SettingsReport } from '@systole/cib';
+
 
 /**
  * `probe` and `start` precede that action of the agent. `standby` and `primary` are the roles of a server that the cluster runs on the node.
@@ -26,6 +27,11 @@ export interface Preparation {
   /** The networks of the clients. */
   readonly allow: readonly string[];
   readonly databases: readonly string[];
+  readonly settings?: ServerSettings;
+  /** Present while a procedure waits to learn what the settings need. */
+  readonly settingsRequest?: string;
+  /** The procedure is about to restart the server, so its configuration is tested even if it is unchanged. */
+  readonly testsSettings?: true;
   /** The floating IP address of the primary. */
   readonly address?: string;
   readonly moment: PreparationMoment;
@@ -44,6 +50,7 @@ export interface Prepared {
   readonly fingerprint?: string;
   /** The node has the passwords of the rotation. */
   readonly hasPasswords?: true;
+  readonly settings?: SettingsReport | undefined;
   /** What could not be done. */
   readonly problem?: string;
   /** The server must not start, because of that problem. */

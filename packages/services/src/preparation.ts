@@ -9,22 +9,29 @@ import {
   lastPrimaryOf,
   nodeFacts,
   type NodeState,
+  type OperationRecord,
   parseBoolean,
+  parseServerSettings,
   type PreparationReport,
+  type Procedure,
+  proceduresIn,
   readFact,
   resourceIdOf,
   rotationMetaName,
+  type ServerSettings,
   servicesOfConfiguration,
+  settingsMetaName,
   traitsOf,
   unconditionalValues,
 } from '@systole/cib';
 import { byCodeUnit, defined, exitCode } from '@systole/kernel';
+import { inputOf, isForced, progressOf } from '@systole/procedures/driven-record';
 import type { Preparation, PreparationMoment, Prepared, Rotation } from '@systole/procedures/preparation-task';
 import { databaseKinds } from './databases/kinds.ts';
 
 export type PreparedDatabase = Pick<
   Preparation,
-  'kind' | 'service' | 'resource' | 'parameters' | 'rotation' | 'allow' | 'databases' | 'address'
+  'kind' | 'service' | 'resource' | 'parameters' | 'rotation' | 'allow' | 'databases' | 'address' | 'settings'
 > & {
   readonly isManaged: boolean;
   /** The primitives that may read the logins of its `databases`, because their service needs it. */
@@ -90,6 +97,7 @@ function findDatabases(configuration: Configuration): readonly PreparedDatabase[
         parameters,
         allow: wordsIn(meta.get('allow')).filter((network) => network !== 'none'),
         databases,
+        ...(meta.has(settingsMetaName) && { settings: parseServerSettings(meta.get(settingsMetaName)) }),
         clients,
         isManaged: isServiceManaged(configuration, service),
         ...defined({ address, rotation }),
@@ -106,13 +114,19 @@ export const preparedDatabases = (configuration: Configuration): readonly Prepar
 const primaryCodes: ReadonlySet<number> = new Set([exitCode.promoted, exitCode.degradedPromoted]);
 const standbyCodes: ReadonlySet<number> = new Set([exitCode.ok, exitCode.degraded]);
 
-/** According to the latest result. Undefined if the server is stopped or has failed. */
-function roleIn({ history }: NodeState, resource: string): 'primary' | 'standby' | undefined {
-  const last = history
+const resultsIn = ({ history }: NodeState, resource: string): readonly OperationRecord[] =>
+  history
     .flatMap(({ id, operations }) => (resourceIdOf(id) === resource ? operations : []))
     .filter(({ operation, callId }) => operation !== 'notify' && callId >= 0)
-    .toSorted((a, b) => a.callId - b.callId)
-    .at(-1);
+    .toSorted((a, b) => a.callId - b.callId);
+
+/** The results of a node's operations, the oldest first. */
+export const resultsOn = ({ status }: Cib, node: string, resource: string): readonly OperationRecord[] =>
+  status.nodes.flatMap((state) => ((state.name ?? state.id) === node ? resultsIn(state, resource) : []));
+
+/** According to the latest result. Undefined if the server is stopped or has failed. */
+function roleIn(state: NodeState, resource: string): 'primary' | 'standby' | undefined {
+  const last = resultsIn(state, resource).at(-1);
   if (last === undefined || last.operation === 'stop') return undefined;
   if (last.operation === 'promote' ? last.exitCode === exitCode.ok : primaryCodes.has(last.exitCode)) return 'primary';
   return standbyCodes.has(last.exitCode) ? 'standby' : undefined;
@@ -140,6 +154,52 @@ export function membersOf(cib: Cib, resource: string): readonly DatabaseMember[]
 const attributeOf = ({ nodes }: Configuration, node: string, name: string): string | undefined =>
   unconditionalValues(nodes.find((one) => one.name === node)?.attributes ?? []).get(name);
 
+/** The procedure that restarts a database, or changes its settings. */
+export const databaseRestartKind = 'service-restart';
+
+/** What the nodes read from its input. New settings are in the configuration only when all servers run with them. */
+export interface SettingsTrial {
+  readonly resource: string;
+  /** Absent for a restart. */
+  readonly settings?: ServerSettings;
+}
+
+/** What they read from its memory. */
+export interface TrialMemory {
+  /** The nodes that have the new settings. */
+  readonly trial: readonly string[];
+  /** How often each node has been asked what its server needs. */
+  readonly asked: Readonly<Record<string, number>>;
+  readonly current?:
+    | { readonly type: 'drain'; readonly node: string }
+    | { readonly type: 'restart'; readonly nodes: readonly string[]; readonly calls: readonly string[] }
+    | { readonly type: 'switch'; readonly node: string; readonly from: string };
+}
+
+export const settingsRequestOf = ({ runId }: Procedure, asked: TrialMemory['asked'], node: string): string =>
+  `${runId} ${asked[node]}`;
+
+/** The restart or the change of settings that is in progress. */
+export function trialOf({ status }: Cib, resource: string) {
+  for (const procedure of proceduresIn(status).filter(({ kind }) => kind === databaseRestartKind)) {
+    const input = inputOf(procedure) as SettingsTrial | null;
+    const { database } = (progressOf(procedure)?.memory ?? {}) as { readonly database?: TrialMemory };
+    if (input?.resource === resource && database !== undefined) return { procedure, input, memory: database };
+  }
+  return undefined;
+}
+
+function trialOn(cib: Cib, self: string, resource: string): Partial<Preparation> {
+  const found = trialOf(cib, resource);
+  if (found === undefined || !(self in found.memory.asked)) return {};
+  const { procedure, input, memory } = found;
+  return {
+    settingsRequest: settingsRequestOf(procedure, memory.asked, self),
+    ...(input.settings !== undefined && memory.trial.includes(self) && { settings: input.settings }),
+    ...(input.settings === undefined && memory.asked[self] === 1 && !isForced(procedure) && { testsSettings: true }),
+  };
+}
+
 function preparationAt(
   cib: Cib,
   self: string,
@@ -153,6 +213,7 @@ function preparationAt(
   const own = members.find(({ node }) => node === self)?.report?.fingerprint;
   return {
     ...database,
+    ...trialOn(cib, self, resource),
     moment,
     sources: others.map(({ node }) => node),
     ...(primary && { primary: { node: primary.node, ...defined({ fingerprint: primary.report?.fingerprint }) } }),
@@ -206,11 +267,12 @@ export function preparationKey(preparation: Preparation, fingerprint: string | u
 
 /** A primary creates accounts only when no single failure can lose their passwords. */
 export const reportOf = (
-  { moment, rotation, databases, areCredentialsShared }: Preparation,
-  { fingerprint, hasPasswords }: Prepared,
+  { moment, rotation, databases, areCredentialsShared, settingsRequest: request }: Preparation,
+  { fingerprint, hasPasswords, settings }: Prepared,
 ): PreparationReport => ({
   moment,
   ...defined({ fingerprint, rotation: rotation && hasPasswords && formatRotation(rotation) }),
+  ...(settings && { settings: { ...settings, ...defined({ request: moment === 'start' ? undefined : request }) } }),
   ...(databases.length > 0 &&
     fingerprint !== undefined &&
     (moment !== 'primary' || areCredentialsShared) && { databases }),

@@ -79,8 +79,10 @@ const areCertificates = (all: readonly PresentedCertificate[]): boolean =>
     ({ subject, validFrom, validTo }) => typeof subject === 'string' && isListOf([validFrom, validTo], 'number'),
   );
 
-const isPreparationReport = ({ moment, databases = [], problem = '' }: PreparationReport): boolean =>
-  isListOf([moment, problem], 'string') && isListOf(databases, 'string');
+const isPreparationReport = ({ moment, databases = [], problem = '', settings }: PreparationReport): boolean =>
+  isListOf([moment, problem], 'string') &&
+  isListOf(databases, 'string') &&
+  (settings === undefined || [settings.pending, settings.lowered].every((names) => isListOf(names, 'string')));
 
 /** A node without anything to report has no attribute. */
 export const nodeFacts = {
@@ -135,6 +137,8 @@ export const nodeFacts = {
   preparation: { name: '#prepared-', schema: json(isPreparationReport) },
   /** Digests of the systemd units that the node is running, or may start by itself. */
   unitsInUse: { name: '#units-in-use', schema: text },
+  /** The node's server of a database may have the read address. */
+  readRole: { name: '#read-role-', schema: text, replans: true },
   /** What only the node itself can know about its ability to take over. */
   readiness: { name: '#readiness', schema: json(isReadiness, 'short lists') },
   /** On the DC: the result of the latest standby checks. */

@@ -22,7 +22,7 @@ export interface NamedRow {
 export type ConstraintMeaning = ConstraintPurpose | 'ban';
 
 /** The verbs that `systole service` and `systole resource` have in common. */
-export type ServiceVerb = 'start' | 'stop' | 'move' | 'clear' | 'cleanup' | 'refresh' | 'logs';
+export type ServiceVerb = 'start' | 'stop' | 'restart' | 'move' | 'clear' | 'cleanup' | 'refresh' | 'logs';
 
 /** `wiki`, `site's php8.2-fpm`, `wiki's data`. */
 const nameOf = ({ service, name }: ServicePart): string => (name === undefined ? service : `${service}'s ${name}`);

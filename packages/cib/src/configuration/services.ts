@@ -1,8 +1,8 @@
 /** What an operator means by a service: a resource, the addresses that only follow it, and its replicated volume. */
 import type { Configuration } from '../model/configuration.ts';
 import type { Order } from '../model/constraints.ts';
-import { resourcesWithin } from '../model/resources.ts';
-import { unconditionalValues } from '../options/read.ts';
+import { type Resource, resourcesWithin } from '../model/resources.ts';
+import { metaAttribute, unconditionalValues } from '../options/read.ts';
 import { constraintPurpose } from './constraint-purpose.ts';
 import { allPrimitives } from './primitives.ts';
 import type { ServiceRole } from './service-marks.ts';
@@ -38,6 +38,8 @@ export interface ServiceParts {
   /** For a clone: the resources that are colocated with it, whether or not they belong to it. */
   readonly followers: readonly string[];
   readonly addresses: readonly { readonly id: string; readonly ip: string }[];
+  /** The `read-ip` of a database. It is one of `tops`, but none of `addressTops`, `followers` or `addresses`. */
+  readonly readAddress?: { readonly id: string; readonly ip: string };
   readonly needs: readonly Need[];
   /** Its clone is one of `tops`. */
   readonly volume?: Volume;
@@ -50,6 +52,14 @@ const isNeedsSetting = (order: Order, name: string, isMarked: boolean): boolean 
   order.symmetrical === false &&
   constraintPurpose(order) !== 'with' &&
   (!isMarked || constraintPurpose(order) === 'needs');
+
+const isReadAddress = (resource: Resource): boolean =>
+  isAddress(resource) && metaAttribute(unconditionalValues(resource.meta), 'read-address');
+
+function addressOf({ id, parameters }: Resource): ServiceParts['addresses'][number] {
+  const values = unconditionalValues(parameters);
+  return { id, ip: values.get('ip') ?? values.get('ipv6addr') ?? id };
+}
 
 export function servicesOfConfiguration(configuration: Configuration): readonly ServiceParts[] {
   const members = [...serviceMembers(configuration)];
@@ -74,7 +84,8 @@ export function servicesOfConfiguration(configuration: Configuration): readonly 
     const [isCloned, isMarked] = [main.kind === 'clone', isMarkedAsMain(main)];
     const parts = found.filter((one) => one !== main);
     const tops = [main, ...parts];
-    const primitives = allPrimitives(tops);
+    const reader = parts.find(isReadAddress);
+    const primitives = allPrimitives(tops).filter(({ id }) => id !== reader?.id);
     const volumes = tops.flatMap((one) => volumeOf(one) ?? []);
     const volume = volumes.find((one) => one.name === name) ?? volumes[0];
     const colocated = isCloned ? (colocatedWith.get(name) ?? []).map(({ dependent = '' }) => dependent) : [];
@@ -83,14 +94,12 @@ export function servicesOfConfiguration(configuration: Configuration): readonly 
       isCloned,
       isMarked,
       tops: tops.map(({ id }) => id),
-      addressTops: parts.filter((one) => volumeOf(one) === undefined).map(({ id }) => id),
+      addressTops: parts.filter((one) => one !== reader && volumeOf(one) === undefined).map(({ id }) => id),
       ids: tops.flatMap(resourcesWithin).map(({ id }) => id),
       servers: primitives.filter((one) => !isAddress(one) && !isVolumePrimitive(one)).map(({ id }) => id),
-      followers: [...new Set(colocated)].filter((id) => uncloned.has(id)),
-      addresses: primitives.filter(isAddress).map(({ id, parameters }) => {
-        const values = unconditionalValues(parameters);
-        return { id, ip: values.get('ip') ?? values.get('ipv6addr') ?? id };
-      }),
+      followers: [...new Set(colocated)].filter((id) => uncloned.has(id) && id !== reader?.id),
+      addresses: primitives.filter(isAddress).map(addressOf),
+      ...(reader && { readAddress: addressOf(reader) }),
       needs: (needsOf.get(name) ?? []).map(({ service, order }) => ({
         service,
         order: order.id,
@@ -108,5 +117,5 @@ export const serviceOfVolume = (configuration: Configuration, { clone }: Volume)
   servicesOfConfiguration(configuration).find(({ tops }) => tops.includes(clone));
 
 /** The role of one of a service's top-level resources. */
-export const roleInService = ({ name, addressTops }: ServiceParts, top: string): ServiceRole =>
-  top === name ? 'main' : addressTops.includes(top) ? 'address' : 'volume';
+export const roleInService = ({ name, addressTops, readAddress }: ServiceParts, top: string): ServiceRole =>
+  top === name ? 'main' : addressTops.includes(top) || top === readAddress?.id ? 'address' : 'volume';

@@ -183,6 +183,15 @@ export const resourceMeta = {
     type: text,
     help: 'The databases that the primary of PostgreSQL or MariaDB creates, each with an owner of the same name',
   },
+  'server-settings': {
+    type: text,
+    help: 'The settings that each node gives to a database\'s server, as NAME=VALUE words. Change them with "service set --setting", which also restarts the servers if necessary',
+  },
+  'read-address': {
+    type: boolean,
+    default: 'false',
+    help: "This floating IP address is a database's read-ip. It has no influence on the resources that it is colocated with",
+  },
   'systole-defaults': {
     type: text,
     help: "The timeouts and the files that the service commands have found for a service's program. Editing it does not change the service",

@@ -22,12 +22,16 @@ export const isSecretName = (name: string): boolean => secretName.test(name);
 export const isEnvironmentName = (name: string): boolean =>
   /^(?:.*[_-])?env(?:s|ironment|_?vars|_?variables)?$/i.test(name);
 
+/** The meta attribute with the `settings` of a database, as `NAME=VALUE` words. */
+export const settingsMetaName = 'server-settings';
+
 const asHidden: Mask = () => hidden;
 
 /** Masks the secrets in a parameter or attribute. `lrm://` only refers to a secret that is stored on the node. */
 export function maskValue(name: string, value: string, mask: Mask = asHidden): string {
   if (value === '' || value.startsWith('lrm://')) return value;
   if (isSecretName(name)) return mask(new Secret(value, true, name));
+  if (name === settingsMetaName) return mapWords(value, (words) => words.map((word) => maskSetting(word, mask)));
   if (isEnvironmentName(name) && value.includes('='))
     return mapWords(value, (words) => words.map((word) => maskVariable(word, mask)));
   return maskScript(value, mask);
@@ -38,6 +42,15 @@ export function maskVariable(word: string, mask: Mask = asHidden): string {
   const name = /^\w+=/.exec(word)?.[0] ?? '';
   const value = word.slice(name.length);
   return value === '' ? word : name + mask(new Secret(value, isSecretName(name.slice(0, -1)), name));
+}
+
+/** Masks the secrets in one `NAME=VALUE` of a database's settings. The rules of a Redis user contain its passwords. */
+export function maskSetting(word: string, mask: Mask = asHidden): string {
+  const [, name, value = ''] = /^([\w.-]+)=(.*)$/s.exec(word) ?? [];
+  if (name === undefined) return mask(new Secret(word));
+  if (value === '' || /^password_encryption$|password_(?:check|errors|lifetime)/.test(name)) return word;
+  const isSecret = isSecretName(name) || name.startsWith('user.');
+  return `${name}=${isSecret ? mask(new Secret(value, true, name)) : maskScript(value, mask)}`;
 }
 
 /** Most values are plain words, which need no parsing. */

@@ -1,7 +1,7 @@
 /** Masks the secrets in one of our own command lines, for the history. An argument's position says what kind of value it is. */
 import { hidden } from '../secret-values/secret.ts';
 import { maskRecipient } from './structure.ts';
-import { isSecretName, maskValue, maskVariable } from '../secret-values/values.ts';
+import { isSecretName, maskSetting, maskValue, maskVariable } from '../secret-values/values.ts';
 import { mapWords, quotedWord } from '../secret-values/words.ts';
 
 export function maskArguments(words: readonly string[]): readonly string[] {
@@ -10,6 +10,7 @@ export function maskArguments(words: readonly string[]): readonly string[] {
   return words.map((word, index) => {
     const [level, verb, previous = ''] = [words[index - 3], words[index - 2], words[index - 1]];
     if (xml !== -1 && index >= xml) return hidden;
+    if (previous === '--setting') return maskSetting(word);
     if (previous === '--env') return maskVariable(word);
     // `resource param db set NAME VALUE` and `configure set db.NAME VALUE`
     if (verb === 'set' && level !== 'service')
@@ -18,6 +19,7 @@ export function maskArguments(words: readonly string[]): readonly string[] {
     if (/^--[\w-]+$/.test(previous) && !word.startsWith('-') && isSecretName(previous.slice(2))) return hidden;
     const [, start, name = '', value = ''] = /^((?:--|\$[\w.-]+:)?([\w.-]+)=)(.*)$/s.exec(word) ?? [];
     if (start === undefined) return maskValue('', word);
+    if (start === '--setting=') return start + maskSetting(value);
     if (start === '--env=') return start + maskVariable(value);
     // The value of an option is not a parameter, even if it begins like one.
     return previous.startsWith('--') && /\s/.test(word) ? maskValue('', word) : start + maskValue(name, value);

@@ -1,7 +1,7 @@
 /** A secret is either kept or replaced. A mask, complete or damaged, never becomes its value. */
 import { hidden, reveal, type Secret } from '../secret-values/secret.ts';
 import { secretsIn } from './structure.ts';
-import { isEnvironmentName, maskValue } from '../secret-values/values.ts';
+import { isEnvironmentName, maskValue, settingsMetaName } from '../secret-values/values.ts';
 import { writtenWords } from '../secret-values/words.ts';
 
 /** Whether a secret is the mask, or what an edit has left of it. */
@@ -13,7 +13,7 @@ export const isMask = (secret: Secret): boolean => /^\*+$|\*{5}/.test(reveal(sec
  */
 export function withKeptSecrets(name: string, entered: string, current: string): string {
   if (entered === maskValue(name, current)) return current;
-  if (!isEnvironmentName(name) || !entered.includes(hidden)) return entered;
+  if (!(isEnvironmentName(name) || name === settingsMetaName) || !entered.includes(hidden)) return entered;
   const kept = new Map(writtenWords(current).map((word) => [maskValue(name, word), word]));
   return writtenWords(entered)
     .map((word) => kept.get(word) ?? word)

@@ -13,7 +13,7 @@ export const taskGroups: readonly TaskGroup[] = [
   group('Define services', 'service add, service set, service show, service list, service remove, apply, diff, export'),
   group(
     'Operate services',
-    'service start, service stop, service move, service clear, service cleanup, service reload, ' +
+    'service start, service stop, service restart, service move, service clear, service cleanup, service reload, ' +
       'service deploy, service publish, service rollback, service run',
   ),
   group(

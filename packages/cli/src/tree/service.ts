@@ -60,8 +60,8 @@ export const service: Level = {
       usage: ['NAME [OPTION …] [--unset OPTION[=VALUE] …]'],
       details:
         'Takes the options of "service add", runs the same checks, and changes only the settings that you name. The values of ' +
-        '--unit, --command, --ip and --needs replace the current ones, so repeat those that you want to keep. --env changes ' +
-        'only the named variable.\n\n' +
+        '--unit, --command, --ip and --needs replace the current ones, so repeat those that you want to keep. --env and ' +
+        '--setting change only the named value.\n\n' +
         'If the change requires a restart, a stateless service is restarted one node at a time, as by "service deploy". It ' +
         'gets a new address before it loses the old one. If the service fails or can no longer be reached from other nodes, ' +
         'the previous settings are restored.',
@@ -91,6 +91,20 @@ export const service: Level = {
       examples: ['systole --wait service stop web'],
       arguments: [one('NAME', 'resource')],
       run: async (context, args) => (await operate()).stop(context, args),
+    },
+    {
+      word: 'restart',
+      summary: 'restart a service; one node at a time if it is stateless or a database',
+      safety: { simulatedAs: 'begin' },
+      needsCluster: true,
+      details:
+        'A stateless service is restarted on its standbys first, and then on the node that had its address. A database is ' +
+        'restarted on its standbys first, and on its former primary after one switchover. The command stops at the first ' +
+        'instance that fails. If a database has no standby that can take over, it requires --force.\n\n' +
+        'Any other service is stopped and started, and is unavailable until its health check passes.',
+      examples: ['systole service restart db'],
+      arguments: [one('NAME', 'resource')],
+      run: async (context, args) => (await operate()).restart(context, args),
     },
     {
       word: 'run',
@@ -217,7 +231,7 @@ export const service: Level = {
         'reloads nothing if it fails, unless you use --force. It then runs "systemctl reload" on the standbys, and on the ' +
         'active node last, and stops at the first instance that fails its health check or cannot be reached from another ' +
         'node. The address does not move.\n\n' +
-        'If a unit has no reload command, use "service deploy".',
+        'If a unit has no reload command, use "service restart".',
       options: reloadOptions,
       examples: ['systole service reload web'],
       arguments: [one('NAME', 'resource'), any('OPTION', 'text')],

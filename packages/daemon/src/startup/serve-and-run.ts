@@ -28,6 +28,7 @@ import { JobRunner } from '../host/job-runner.ts';
 import { procedureReporter } from '../host/procedure-reporter.ts';
 import { serviceReporter } from '../host/service-reporter.ts';
 import { QuorumOverrideRecorder } from '../host/quorum-override.ts';
+import { readRoleCheck } from '../host/read-role-check.ts';
 import { certificateWatch } from '../host/readiness/certificate-watch.ts';
 import { LocalDataMarks } from '../host/readiness/local-data-marks.ts';
 import { ReadinessReporter } from '../host/readiness/readiness-reporter.ts';
@@ -280,6 +281,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     ...versions.periodicChecks,
     started.preparer.periodicCheck,
     started.inventory.periodicCheck,
+    readRoleCheck(node, backend.request),
     ...certificateWatch({
       node,
       sockets: started.socketFinder,

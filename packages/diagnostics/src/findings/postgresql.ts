@@ -253,7 +253,7 @@ function pendingRestart(server: Server, { configuration }: Cib): readonly Status
   return [
     finding('postgresql.pendingRestart', 'note', server, {
       text: `${server.service} on ${node} has a pending restart, for ${listed(changes)}`,
-      advice: `when all nodes have the change: ${sh`systole resource restart ${clone?.id ?? resource}`}`,
+      advice: `when all nodes have the change: ${sh`systole service restart ${clone?.id ?? resource}`}`,
     }),
   ];
 }

@@ -2,7 +2,7 @@
 import type { RollingRestart, StatusFinding, StatusReport } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
 import { commandFor, type ResourceNames } from '@systole/cib';
-import { listed, sh } from '@systole/kernel';
+import { listed } from '@systole/kernel';
 
 const revertAdvice =
   'if it is the last change, run: systole configure undo; otherwise find and revert it: systole history configurations';
@@ -28,7 +28,7 @@ function findingOf(
   const subject = `the ${isRequested ? 'rolling restart' : 'change'} of ${resource}`;
   const applied = updated.length === 0 ? '' : `applied on ${listed(updated)}, `;
   const progress = `${applied}pending on ${listed(outdated)}`;
-  const restart = sh`systole resource restart ${resource}`;
+  const restart = commandFor(names, 'restart', resource);
   // The cluster removes a request as soon as it is idle, which it is during a pause or a stall.
   const cancelled = `the restart is being cancelled; fix the cause, and run it again: ${restart}`;
   const resumption = {

@@ -172,7 +172,7 @@ function wordsFor(
     case 'restart':
       return {
         text: `${unit} runs with Restart=${detail} on ${nodes}, so systemd may hide crashes of ${name} from the cluster`,
-        advice: `remove Restart= from the unit (${sh`systemctl cat ${unit}`}), or let the cluster start it: ${service === undefined ? sh`systole resource restart ${resource}` : sh`systole service deploy ${service}`}`,
+        advice: `remove Restart= from the unit (${sh`systemctl cat ${unit}`}), or let the cluster start it: ${service === undefined ? sh`systole resource restart ${resource}` : sh`systole service restart ${service}`}`,
       };
     case 'unwatched':
       return {

@@ -44,6 +44,7 @@ async function usePasswords(
 export const coreDriver = (server: LocalDatabase, directory: string): NodeDriver => ({
   user: server.user,
   readsCredentials: true,
+  settings: server.settings,
   lacksLogin: () => !existsSync(join(directory, credentialFiles.password)),
   hasRunBefore: () => false,
   share: async () => ({ settings: await server.sharedSettings() }),

@@ -1,6 +1,7 @@
 /** What the setup and the preparation of a node need from the Redis or MariaDB server of this machine. */
 import type { DatabaseFacts } from '@systole/procedures/database-task';
 import type { NodeDriver } from './node-driver.ts';
+import type { SettingsDriver } from './server-settings.ts';
 
 export interface LocalDatabase {
   readonly parameters: DatabaseFacts['parameters'];
@@ -14,6 +15,7 @@ export interface LocalDatabase {
    */
   readonly companions: readonly string[];
   readonly dataDirectory: string;
+  readonly settings: SettingsDriver;
   isRunning(): Promise<boolean>;
   /** What it has that a new server would not. */
   contents(): Promise<readonly string[]>;

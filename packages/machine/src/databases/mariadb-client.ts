@@ -38,6 +38,11 @@ export class MariadbClient {
     return ran.stdout.split('\n').filter(Boolean);
   }
 
+  /** Whether the server executes the statements. */
+  accepts(statements: string): boolean {
+    return this.#run(statements, '--silent').status === 0;
+  }
+
   /** Why the running server cannot be queried. */
   refusal(): string | undefined {
     const ran = this.#run('SELECT 1 FROM mysql.user LIMIT 1', '--silent');

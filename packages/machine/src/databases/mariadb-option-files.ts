@@ -1,6 +1,6 @@
 /** Finds MariaDB's option files, and the files that they refer to, and installs the primary's on a standby. */
 import { existsSync, globSync, realpathSync } from 'node:fs';
-import { isAbsolute, join } from 'node:path';
+import { basename, isAbsolute, join } from 'node:path';
 import type { MariadbOptions } from '@systole/ra/replication/mariadb-options';
 import { readConfig, replaceConfig } from '../postgresql/config-files.ts';
 import { runFile, runFileSync } from '../system/run-file.ts';
@@ -9,6 +9,9 @@ import { runFile, runFileSync } from '../system/run-file.ts';
 const savedRoot = '/var/backups/systole-mariadb';
 /** The server does not start without these. */
 const fileOptions = ['ssl-ca', 'ssl-cert', 'ssl-key', 'init-file', 'file-key-management-filename'];
+
+/** The file with the option `settings`, which each node writes itself. The server reads a directory in alphabetical order. */
+export const settingsFileName = 'zz-systole-settings.cnf';
 
 export interface Installation {
   readonly user: string;
@@ -40,7 +43,8 @@ export function sharedFiles(installation: Installation, options: MariadbOptions)
     .map((name) => options.get(name) ?? '')
     .filter((path) => isAbsolute(path) && isReadable(installation, path))
     .map((path) => [path, readConfig({ owner: installation.user }, path)] as const);
-  return Object.fromEntries([...referenced, ...optionFiles(installation)]);
+  const own = [...optionFiles(installation)].filter(([path]) => basename(path) !== settingsFileName);
+  return Object.fromEntries([...referenced, ...own]);
 }
 
 /** Saves the file, or creates it with its permissions. An empty copy stands for a file that did not exist. */

@@ -16,6 +16,7 @@ import { provideApplication } from './mariadb-applications.ts';
 import { MariadbClient } from './mariadb-client.ts';
 import { installFiles, restoreFiles, sharedFiles } from './mariadb-option-files.ts';
 import { unitState } from './units.ts';
+import { mariadbSettings } from './mariadb-settings.ts';
 
 const pollMs = 50;
 /** Crash recovery of a large database. */
@@ -101,6 +102,7 @@ export async function localMariadb(given: LocalDatabase['parameters']): Promise<
     unit,
     companions: settings.config === undefined ? companions : [],
     dataDirectory: layout.directory,
+    settings: mariadbSettings({ settings, client: server, isRunning, readOptions: () => readOptions(run, settings) }),
     isRunning,
     contents: async () => [
       ...databasesIn(layout).map((name) => `the database ${name}`),

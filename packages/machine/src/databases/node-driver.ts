@@ -1,6 +1,7 @@
 /** What the preparation of a node needs from one kind of database. Every method can be repeated. */
 import type { ReplicationLogin } from '@systole/api';
 import type { Preparation } from '@systole/procedures/preparation-task';
+import type { SettingsDriver } from './server-settings.ts';
 
 /** A database, and the password of its owner, who has the same name. */
 export interface Application {
@@ -13,6 +14,7 @@ export interface NodeDriver {
   readonly user: string;
   /** Its agent reads the directory of the credentials, and cannot start the server without them. */
   readonly readsCredentials: boolean;
+  readonly settings: SettingsDriver;
   /** The node lacks the replication password. */
   lacksLogin(): boolean;
   /** The cluster has run a server of this database here, even if the password has been lost since. */

@@ -1,6 +1,7 @@
 /** This node's files for one database: its credentials, the state that it has yet to install, and the logins of the applications. */
 import { existsSync, mkdirSync } from 'node:fs';
 import { isIP } from 'node:net';
+import process from 'node:process';
 import type { Client } from '@systole/api';
 import { invariant } from '@systole/kernel';
 import { readIfPresent } from '@systole/linux/system/optional-file';
@@ -11,6 +12,7 @@ import { loginDirectory, loginFile } from '@systole/services/preparation';
 import { credentialsOf, provideParent, readSecrets, storeSecrets } from './credentials.ts';
 import type { Application } from './node-driver.ts';
 import type { NodeStore } from './prepare.ts';
+import type { LoadedSettings } from './server-settings.ts';
 import { readSharedState, removeSharedState, storeSharedState } from './shared-state.ts';
 
 /** The scheme of a client's URL, and the port. A node without a server must know them too. */
@@ -54,7 +56,17 @@ async function storeLogins(preparation: Preparation, applications: readonly Appl
 export function nodeStore(preparation: Preparation, client: Client): NodeStore {
   const { resource } = preparation;
   const directory = credentialsOf(preparation);
+  const runtime = process.env['HA_RSCTMP'] ?? '/run/resource-agents';
+  const loadedPath = `${runtime}/settings-${resource}.json`;
   return {
+    readLoaded: () => {
+      const text = readIfPresent(loadedPath);
+      return text === undefined ? undefined : (JSON.parse(text) as LoadedSettings);
+    },
+    storeLoaded: (loaded) => {
+      mkdirSync(runtime, { recursive: true });
+      return replaceFile(loadedPath, JSON.stringify(loaded), 0o600);
+    },
     readSecrets: () => readSecrets(directory),
     storeSecrets: (secrets, user) => storeSecrets(directory, user, secrets),
     readShared: () => readSharedState(resource),

@@ -21,6 +21,7 @@ import { hasPassword, hasUser, provideUser, storedPassword, storePassword } from
 import { installSettings, sharedSettings } from '../postgresql/shared-settings.ts';
 import { storedContents } from '../postgresql/survey.ts';
 import type { NodeDriver, SharedState } from './node-driver.ts';
+import { postgresqlSettings } from './postgresql-settings.ts';
 import { hasSystemd, isUnitActive } from './units.ts';
 
 /** Objects that initdb creates have lower IDs. */
@@ -82,6 +83,7 @@ export function postgresqlDriver({
   return {
     user: server.owner,
     readsCredentials: false,
+    settings: postgresqlSettings(server, parameters['start_opt']),
     lacksLogin: () => server.user !== server.owner && storedPassword(server) === undefined,
     hasRunBefore: () => hasRecord(resource),
     share: () =>

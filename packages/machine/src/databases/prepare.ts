@@ -8,9 +8,10 @@ import type { Preparation, Prepared } from '@systole/procedures/preparation-task
 import { initialVersion } from '@systole/services/preparation';
 import { derivedPassword, fingerprintOf, newSecrets, type Secrets } from './credentials.ts';
 import type { Application, NodeDriver, SharedState } from './node-driver.ts';
+import { applySettings, type LoadedStore } from './server-settings.ts';
 
 /** The node's own files for one database, and the other members. */
-export interface NodeStore {
+export interface NodeStore extends LoadedStore {
   readSecrets(): Secrets | undefined;
   /** Without `user`, only root can read them. */
   storeSecrets(secrets: Secrets, user: string | undefined): Promise<void>;
@@ -181,6 +182,9 @@ export async function prepareNode(
   const isInstalled = store.readShared() === undefined;
   const configured = isRunning(preparation) || (takesOver && isInstalled) ? driver : undefined;
   await attempt(() => configured?.configure?.(preparation));
+  const settings = await attempt(
+    () => configured && applySettings(preparation, configured.settings, store, work.changes),
+  );
   const hasPasswords = await attempt(
     () => configured && usePasswords(work, configured, secrets ?? store.readSecrets()),
   );
@@ -190,7 +194,7 @@ export async function prepareNode(
   const stored = store.readSecrets();
   return {
     changes: [...new Set(work.changes)],
-    ...defined({ fingerprint: stored && fingerprintOf(stored), hasPasswords }),
+    ...defined({ fingerprint: stored && fingerprintOf(stored), hasPasswords, settings }),
     ...(problems.size > 0 && { problem: [...problems].join('; ') }),
     // A node that has run the server before starts it as it is.
     ...(moment === 'start' && problems.size > 0 && (!isInstalled || lacksSecrets) && { blocksStart: true }),

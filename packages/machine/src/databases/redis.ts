@@ -12,6 +12,7 @@ import { readConfig, replaceConfig } from '../postgresql/config-files.ts';
 import { runAs } from '../postgresql/local-server.ts';
 import { runFileSync } from '../system/run-file.ts';
 import type { LocalDatabase } from './local-database.ts';
+import { redisSettings } from './redis-settings.ts';
 
 const products = ['redis', 'valkey'];
 const responseMs = 10_000;
@@ -124,6 +125,7 @@ export async function localRedis(given: LocalDatabase['parameters']): Promise<Lo
     unit: isOwn ? `${name}${isDebian ? '-server' : ''}${instance === undefined ? '' : `@${instance}`}` : undefined,
     companions: [],
     dataDirectory: directory,
+    settings: redisSettings(parameters, settings),
     isRunning: async () => (await send(settings, ['PING'])).type !== 'silent',
     contents: () => contentsOf(settings),
     inspect: async () => ({

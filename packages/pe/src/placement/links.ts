@@ -24,6 +24,10 @@ export const isMandatory = ({ score }: Link): boolean => Math.abs(score) >= INFI
 export const followsHotStandby = (link: Link): link is Link & { readonly primary: CloneInstance } =>
   isHotStandby(link.primary) && link.score > 0 && !isReplicated(topOf(link.dependent, true));
 
+/** The read address of a database must never decide where a server runs, or which one is promoted. */
+const isOfReadAddress = ({ dependent }: Link): boolean =>
+  dependent.kind === 'primitive' && metaAttribute(dependent.meta, 'read-address');
+
 /** Floating addresses that are colocated with an ordinary clone. */
 export const isClientAddress = (link: Link): link is Link & { readonly primary: CloneInstance } =>
   link.primary.kind === 'clone' &&
@@ -97,7 +101,8 @@ export class Links {
     for (const link of [...configured.toReversed(), ...state.instances.flatMap(impliedBy)]) {
       for (const member of boundBy(link)) append(this.#toPrimaries, member, link);
       // A hot standby instance is useful even where its dependents cannot run at the moment.
-      if (!followsHotStandby(link)) for (const member of drawnBy(link)) append(this.#fromDependents, member, link);
+      if (!followsHotStandby(link) && !isOfReadAddress(link))
+        for (const member of drawnBy(link)) append(this.#fromDependents, member, link);
     }
     for (const list of this.#toPrimaries.values()) if (list.length > 1) list.sort(byPrecedence('primary'));
     for (const list of this.#fromDependents.values()) if (list.length > 1) list.sort(byPrecedence('dependent'));

@@ -1,5 +1,6 @@
 /** The kinds of databases. A new kind needs a row here, a driver for its agent, and the inspection of its server in `machine`. */
 import { type DatabaseName, databaseNames } from '@systole/ra/traits';
+import { mariadbSettings, postgresqlSettings, redisSettings, type SettingRules } from './setting-rules.ts';
 
 export { type DatabaseName, databaseNames };
 
@@ -46,6 +47,8 @@ export interface KindDescription {
   readonly isRehearsed: boolean;
   /** The scheme of an application's URL, and the server's port. Only a kind with the option `databases` has them. */
   readonly endpointOf?: (parameters: Parameters) => readonly [scheme: string, port: string];
+  /** For the option `settings`. */
+  readonly settingRules: SettingRules;
   /** The path of the settings that must be the same on all nodes. */
   readonly settingsOf: (parameters: Parameters) => string;
 }
@@ -96,6 +99,7 @@ const postgresql: KindDescription = {
   isPreparedForProbe: true,
   isRehearsed: false,
   endpointOf: ({ pgport = '5432' }) => ['postgresql', pgport],
+  settingRules: postgresqlSettings,
   settingsOf: ({ config, pgdata = '' }) => config?.replace(/\/[^/]*$/u, '') ?? pgdata,
 };
 
@@ -112,6 +116,7 @@ const mariadb: KindDescription = {
   awaitsPromotion: true,
   isRehearsed: true,
   endpointOf: ({ port = '3306' }) => ['mysql', port],
+  settingRules: mariadbSettings,
   settingsOf: ({ config = '/etc/mysql/mariadb.conf.d' }) => config,
 };
 
@@ -132,6 +137,7 @@ const redis: KindDescription = {
   policies: { priority: '10' },
   awaitsPromotion: false,
   isRehearsed: false,
+  settingRules: redisSettings,
   settingsOf: ({ config = '/etc/redis/redis.conf' }) => config,
 };
 

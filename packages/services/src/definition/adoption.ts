@@ -8,6 +8,7 @@ import {
   constraintPurpose,
   parseBoolean,
   type Primitive,
+  type Resource,
   type ServiceParts,
 } from '@systole/cib';
 import { programOf } from '@systole/diagnostics/findings/programs';
@@ -35,13 +36,17 @@ const listOf = (all: readonly string[]): readonly string[] | undefined => (all.l
 /** The options that the resources amount to. A default cannot be told from a value that the operator has chosen, so it is included. */
 export function readOptions(configuration: Configuration, service: ServiceParts): Definition {
   const layout = layoutOf(configuration, service);
-  const { volume, addresses, needs, isCloned } = service;
+  const { volume, addresses, readAddress, needs, isCloned } = service;
+  const withPrefix = (ip: string, resource: Resource | undefined): string =>
+    [ip, Number(parameterOf(resource, 'cidr_netmask')) || []].flat().join('/');
   const structure = defined({
-    ip: listOf(
-      addresses.map(({ ip }, index) =>
-        [ip, Number(parameterOf(layout.addresses[index], 'cidr_netmask')) || []].flat().join('/'),
+    ip: listOf(addresses.map(({ ip }, index) => withPrefix(ip, layout.addresses[index]))),
+    'read-ip':
+      readAddress &&
+      withPrefix(
+        readAddress.ip,
+        configuration.resources.find(({ id }) => id === readAddress.id),
       ),
-    ),
     stateless: (isCloned && !isPromotable(layout)) || undefined,
     needs: listOf([...new Set(needs.flatMap((one) => (one.isSetting ? one.service : [])))]),
     with: companionOf(configuration, service).some(({ kind }) => kind === 'colocation')

@@ -40,11 +40,12 @@ export function withNewService(
       addressGroup,
       colocation,
       orders = [],
+      readAddress = [],
       dependencies,
     } = resourcesOf(definition, facts, freeId);
     const followers = addressGroup === undefined ? addresses : [addressGroup];
     if (colocation === undefined) putItems(draft, [top], dependencies);
-    else putItems(draft, [top, ...followers], [colocation, ...orders, ...dependencies]);
+    else putItems(draft, [top, followers, readAddress].flat(), [colocation, ...orders, ...dependencies]);
     store(draft, definition, facts);
   });
   return withMarks(definition.database === undefined ? added : withFencingPriority(added), name);

@@ -5,7 +5,7 @@
 import { type Configuration, servicesOfConfiguration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { comparableValue, differingKeys, withoutSecrets } from './differences.ts';
-import { type Definition, keysOf, withOptions } from './options.ts';
+import { type Definition, hasVariables, keysOf, mapOptions, variableKeys, withOptions } from './options.ts';
 import { loadService } from './stored.ts';
 
 /** What the author of a change has seen of a service. Without `definition`, the service did not exist. */
@@ -23,8 +23,14 @@ export type Settings = ReadonlyMap<string, string>;
 
 export const settingsOf = (definition: Definition): Settings =>
   new Map([
-    ...keysOf(definition).flatMap((key) => (key === 'env' ? [] : [[key, comparableValue(definition, key)] as const])),
-    ...Object.entries(definition.env ?? {}).map(([name, value]) => [`the variable ${name}`, value] as const),
+    ...keysOf(definition).flatMap((key) =>
+      hasVariables(key) ? [] : [[key, comparableValue(definition, key)] as const],
+    ),
+    ...variableKeys.flatMap((key) =>
+      Object.entries(definition[key] ?? {}).map(
+        ([name, value]) => [`the ${key === 'env' ? 'variable' : 'setting'} ${name}`, value] as const,
+      ),
+    ),
   ]);
 
 const changed = (a: Settings, b: Settings): ReadonlySet<string> =>
@@ -64,10 +70,13 @@ export function withEdits(live: Definition, base: Definition, edited: Definition
   const lost = lostSettings(settingsOf(base), settingsOf(live), changed(settingsOf(shown), settingsOf(edited)));
   if (lost !== '' && !overwrites)
     throw new SystoleError('conflict', `someone else has changed ${lost} since you began editing`);
-  const env = Object.keys({ ...masked.env, ...edited.env }).flatMap((name) => {
-    const value = (shown.env?.[name] === edited.env?.[name] ? masked : edited).env?.[name];
-    return value === undefined ? [] : [[name, value] as const];
-  });
   const merged = withOptions(masked, edited, differingKeys(shown, edited));
-  return withOptions(merged, env.length === 0 ? {} : { env: Object.fromEntries(env) }, ['env']);
+  return mapOptions((key) => {
+    if (!hasVariables(key)) return merged[key];
+    const entries = Object.keys({ ...masked[key], ...edited[key] }).flatMap((name) => {
+      const value = (shown[key]?.[name] === edited[key]?.[name] ? masked : edited)[key]?.[name];
+      return value === undefined ? [] : [[name, value] as const];
+    });
+    return entries.length === 0 ? undefined : Object.fromEntries(entries);
+  });
 }

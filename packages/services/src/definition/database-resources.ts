@@ -6,6 +6,7 @@ import {
   fenceDevicesIn,
   INFINITY,
   type Location,
+  nodeFacts,
   type Operation,
   type Order,
   type ServiceParts,
@@ -28,6 +29,8 @@ export interface DatabaseFacts {
   readonly found: Parameters;
   /** The ID of the constraint that keeps it on its nodes. */
   readonly nodesId: string;
+  /** The ID of the read address, or the one that it would get. */
+  readonly readId: string;
   readonly resourceDefaults: ReadonlyMap<string, string>;
 }
 
@@ -127,6 +130,23 @@ export function addressConstraints(
         : []),
     ],
   };
+}
+
+/** Both outweigh the address's stickiness, which keeps it on one of several standbys, and in place while there is no primary. */
+const readScores = { standby: 2000, primary: 1000 } as const;
+
+/** The read address needs a running server, and prefers the node that offers the best one (`read-role.ts`). */
+export function readAddressConstraints(clone: string, server: string, address: string): readonly Constraint[] {
+  const attribute = nodeFacts.readRole.name + server;
+  const rules = Object.entries(readScores).map(([value, score]) => ({
+    score,
+    expressions: [{ type: 'attribute', attribute, operation: 'eq', value } as const],
+  }));
+  const constraints: readonly Constraint[] = [
+    { kind: 'colocation', id: `${address}-with-server`, score: INFINITY, dependent: address, primary: clone },
+    { kind: 'location', id: `${address}-on-standby`, resource: address, rules },
+  ];
+  return constraints.map((one) => withPurpose(one, 'address'));
 }
 
 /** An adopted database may have one ban for each other node. */

@@ -1,5 +1,5 @@
 /** Compares definitions, and prints their values without secrets. */
-import { hidden, isSecretName, maskValue, maskVariable } from '@systole/cib';
+import { hidden, isSecretName, maskSetting, maskValue, maskVariable } from '@systole/cib';
 import { canonicalIp, sh } from '@systole/kernel';
 import {
   type Definition,
@@ -63,12 +63,13 @@ const isPlainSetting = (name: string, value: string): boolean =>
 export const withoutSecrets = (definition: Definition): Definition =>
   mapSecrets(definition, (text, key, variable) => {
     if (variable === undefined) return maskValue(key, text);
+    if (key === 'settings') return maskSetting(`${variable}=${text}`).slice(variable.length + 1);
     return isPlainSetting(variable, text) ? text : maskVariable(`${variable}=${text}`).slice(variable.length + 1);
   });
 
 /** The mask of a variable needs no quotes. */
 export const shownWords = (definition: Definition, key: OptionKey): readonly string[] =>
-  wordsOf(withoutSecrets(definition), key).map((word) => word.replace(/^(\w+=)'(\*+)'$/, '$1$2') || '""');
+  wordsOf(withoutSecrets(definition), key).map((word) => word.replace(/^([\w.-]+=)'(\*+)'$/, '$1$2') || '""');
 
 export interface Difference {
   /** Its name in the shell. */

@@ -1,9 +1,12 @@
 /** The effect of each option on the resources of a service. The compiler requires one for every row of the table. */
 import {
+  formatServerSettings,
   isJobAgent,
   parseBoolean,
+  parseServerSettings,
   type Primitive,
   publishedPathsMetaName,
+  settingsMetaName,
   shellWords,
   versionMetaNames,
 } from '@systole/cib';
@@ -50,6 +53,7 @@ type Structural =
   | 'database'
   | 'standby'
   | 'ip'
+  | 'read-ip'
   | 'stateless'
   | 'needs'
   | 'with';
@@ -287,6 +291,14 @@ const effects: { readonly [Key in Exclude<OptionKey, Structural | OfVolume>]: Ef
   databases: {
     write: (names, { kind }) => kind === 'server' && { meta: { databases: names?.join(' ') } },
     read: ({ main }) => metaOf(main, 'databases')?.match(/\S+/g) ?? undefined,
+  },
+  settings: {
+    write: (settings, { kind }) =>
+      kind === 'server' && { meta: { [settingsMetaName]: settings && formatServerSettings(settings) } },
+    read: ({ main }) => {
+      const settings = parseServerSettings(metaOf(main, settingsMetaName));
+      return Object.keys(settings).length === 0 ? undefined : settings;
+    },
   },
   // These select the installation that is inspected, which then supplies the parameters.
   cluster: { write: () => false },

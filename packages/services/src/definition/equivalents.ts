@@ -2,7 +2,7 @@
 import { type Configuration, servicesOfConfiguration } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { differingKeys, withoutSecrets, wordsOf } from './differences.ts';
-import { type Definition, flagOf, type OptionKey, serviceOptions } from './options.ts';
+import { type Definition, flagOf, hasVariables, type OptionKey, serviceOptions } from './options.ts';
 import { programKeys, programsOf } from './programs.ts';
 import { definitionOf } from './stored.ts';
 
@@ -28,7 +28,7 @@ export function equivalentCommand(configuration: Configuration, name: string, de
   const programs = keys.some(isOfPrograms) ? programsOf(after).flatMap(({ kind, value }) => [`--${kind}`, value]) : [];
   const options = keys.flatMap((key): readonly string[] => {
     const [flag, value, { kind }] = [flagOf(key), after[key], serviceOptions[key]];
-    if (kind === 'variables') return variableWords(before.env, definition.env, after.env);
+    if (hasVariables(key)) return variableWords(flag, before[key], definition[key], after[key]);
     // A volume keeps a switch that is omitted, and a database resets it.
     const isKept = definition.database === undefined ? kind === 'switch' : serviceOptions[key].isKeptIfOmitted === true;
     if (value === undefined) return isKept || key === 'start-order' ? [] : ['--unset', flag];
@@ -42,10 +42,15 @@ export function equivalentCommand(configuration: Configuration, name: string, de
 type Variables = Definition['env'];
 
 /** The command changes only the variables that it names. */
-function variableWords(before: Variables = {}, given: Variables = {}, masked: Variables = {}): readonly string[] {
+function variableWords(
+  flag: string,
+  before: Variables = {},
+  given: Variables = {},
+  masked: Variables = {},
+): readonly string[] {
   return Object.keys({ ...before, ...given }).flatMap((name) => {
     if (given[name] === before[name]) return [];
-    return given[name] === undefined ? ['--unset', `env=${name}`] : ['--env', `${name}=${masked[name]}`];
+    return given[name] === undefined ? ['--unset', `${flag}=${name}`] : [`--${flag}`, `${name}=${masked[name]}`];
   });
 }
 

@@ -119,6 +119,7 @@ export function plannedFacts(planning: Planning): Facts {
     database: definition.database && {
       found: { ...facts?.database?.found, ...request.installation },
       nodesId: facts?.database?.nodesId ?? freeId(`${name}-nodes`),
+      readId: service?.readAddress?.id ?? freeId(`${name}-read-ip`),
       resourceDefaults: unconditionalValues(configuration.resourceDefaults),
     },
     addresses: positionsOf(ip, current.ip ?? [], isSameIp, isReplaceable).map(

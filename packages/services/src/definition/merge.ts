@@ -164,6 +164,12 @@ function mergeAddresses(
   for (const { id } of without(old.addresses, addresses)) drop(draft, name, id);
 }
 
+function mergeReadAddress(draft: Draft, [old, wanted]: Pair<Primitive | undefined>): void {
+  if (old !== undefined && wanted !== undefined) mergePrimitive(draft, [old, wanted]);
+  else if (old !== undefined) draft.remove([old.id]);
+  else if (wanted !== undefined) putPrimitive(draft, wanted);
+}
+
 /** `draft` is a draft of `live`. */
 export function merge(
   draft: Draft,
@@ -178,7 +184,9 @@ export function merge(
   mergeValues(draft, service.name, [old.top, wanted.top]);
   mergeServers(draft, service.name, [old, wanted]);
   mergeAddresses(draft, live, service, [old, wanted]);
-  draft.remove(old.dependencies.map(({ id }) => id).filter((id) => !wanted.dependencies.some((one) => one.id === id)));
+  const gone = old.dependencies.filter(({ id }) => draft.find(id) && !wanted.dependencies.some((one) => one.id === id));
+  draft.remove(gone.map(({ id }) => id));
+  mergeReadAddress(draft, [old.readAddress, wanted.readAddress]);
   putItems(
     draft,
     [],

@@ -136,6 +136,12 @@ const table = {
     restarts: true,
     help: 'a floating IP address that clients connect to',
   },
+  'read-ip': {
+    kind: 'address',
+    value: 'IP[/PREFIX]',
+    requires: ['database'],
+    help: 'a floating IP address for read-only clients of a database: on a standby that has caught up, and otherwise on the primary',
+  },
   nic: {
     kind: 'text',
     value: 'INTERFACE',
@@ -223,6 +229,14 @@ const table = {
     help:
       'create this database, with an owner of the same name and a generated password, which every node has in ' +
       '/etc/systole/databases/SERVICE/NAME.env; removing the option drops nothing',
+  },
+  settings: {
+    kind: 'variables',
+    flag: 'setting',
+    value: 'NAME=VALUE',
+    ...ofDatabase,
+    isSecret: true,
+    help: 'a setting of the database server on all nodes, such as max_connections=200; for Redis, also user.NAME=RULES',
   },
   cluster: {
     kind: 'text',
@@ -404,6 +418,13 @@ export const optionKeys = Object.keys(table) as readonly OptionKey[];
 
 /** The name of an option in the shell's input and output, without hyphens. */
 export const flagOf = (key: OptionKey): string => serviceOptions[key].flag || key;
+
+/** The options that have values by name. */
+export const variableKeys = ['env', 'settings'] as const satisfies readonly OptionKey[];
+
+export type VariableKey = (typeof variableKeys)[number];
+
+export const hasVariables = (key: OptionKey): key is VariableKey => serviceOptions[key].kind === 'variables';
 
 export const isRepeatable = (key: OptionKey): boolean =>
   serviceOptions[key].isList === true || serviceOptions[key].kind === 'variables';

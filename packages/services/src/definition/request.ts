@@ -9,6 +9,7 @@ import { declarationKeys } from './effects.ts';
 import {
   type Definition,
   flagOf,
+  hasVariables,
   keysOf,
   mapOptions,
   type OptionKey,
@@ -79,9 +80,9 @@ function withKeptSecrets(name: string, definition: Definition, current: Definiti
   const missing: string[] = [];
   const result = mapSecrets(definition, (text, key, variable) => {
     if (!text.includes(hidden)) return text;
-    const kept =
-      variable === undefined ? wordsOf(current, key)[wordsOf(masked, key).indexOf(text)] : current.env?.[variable];
-    if (kept !== undefined && (variable === undefined || text === hidden)) return kept;
+    const isNamed = variable !== undefined && hasVariables(key);
+    const kept = isNamed ? current[key]?.[variable] : wordsOf(current, key)[wordsOf(masked, key).indexOf(text)];
+    if (kept !== undefined && (!isNamed || text === hidden || text === masked[key]?.[variable])) return kept;
     missing.push(
       `${[shellName(key), variable ?? []].flat().join(' ')} of ${name} has the mask ${hidden} in place of a secret; enter the real value`,
     );
@@ -239,7 +240,10 @@ export function partialRequest(
   const ip = given.ip?.map(
     (one) => (one.includes('/') ? undefined : current.ip?.find((old) => isSameIp(old, one))) ?? one,
   );
-  const merged = { ...current, ...given, ...defined({ ip, env: given.env && { ...current.env, ...given.env } }) };
+  const variables = mapOptions((key) =>
+    hasVariables(key) ? given[key] && { ...current[key], ...given[key] } : undefined,
+  );
+  const merged = { ...current, ...given, ...variables, ...defined({ ip }) };
   // The nodes of a database are chosen later, when its primary is known.
   needRules(
     withOptions(merged, given, current.database === undefined ? [] : nodeKeys),

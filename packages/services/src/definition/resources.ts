@@ -11,6 +11,7 @@ import {
   type Primitive,
   serviceMetaName,
   serviceRoleMetaName,
+  unconditionalValues,
   withPurpose,
 } from '@systole/cib';
 import type { Program } from '@systole/diagnostics/findings/programs';
@@ -22,6 +23,7 @@ import {
   cloneMeta,
   type DatabaseFacts,
   nodesConstraint,
+  readAddressConstraints,
   serverDefaults,
   serverOperations,
   serverParameters,
@@ -73,7 +75,8 @@ export interface ServiceResources extends Layout {
   readonly colocation: Colocation | undefined;
   /** Those between a primary and its addresses. */
   readonly orders?: readonly Order[];
-  /** The constraints of `--needs` and `--with`, and that of a database's nodes. */
+  readonly readAddress?: Primitive | undefined;
+  /** The constraints of `--needs` and `--with`, and those of a database's nodes and read address. */
   readonly dependencies: readonly Constraint[];
   /** By ID. */
   readonly parts: ReadonlyMap<string, Part>;
@@ -169,6 +172,17 @@ function addressOf(definition: Definition, id: string, address: string): Primiti
   };
   const monitor = operation('monitor', addressTimeoutMs, '10s');
   return primitive(id, ourAgent('vip'), [monitor], own, valuesOf(definition, { kind: 'address' }));
+}
+
+/** A stop that fails must not get the node fenced, because that may have the primary. */
+function readAddressOf(definition: Definition, id: string, ip: string): Primitive {
+  const { operations, meta, ...address } = addressOf(definition, id, ip);
+  const own = { 'read-address': 'true', 'resource-stickiness': '100' };
+  return {
+    ...address,
+    meta: setsOf(Object.fromEntries(unconditionalValues(meta)), own),
+    operations: { list: [...operations.list, { ...operation('stop', addressTimeoutMs), onFail: 'block' }] },
+  };
 }
 
 const group = (id: string, members: readonly Primitive[], ...meta: readonly Values['meta'][]): Group => ({
@@ -277,8 +291,12 @@ export function resourcesOf(
       )
     : (definition.stateless ? hotStandby : onOneNode)(name, { own, addresses }, meta, freeId);
   const main = own.find(({ id }) => id === checked);
+  const readIp = definition['read-ip'];
+  const readAddress =
+    database && readIp !== undefined ? readAddressOf(definition, database[1].readId, readIp) : undefined;
   return {
     ...structure,
+    readAddress,
     own,
     main,
     addresses,
@@ -288,6 +306,7 @@ export function resourcesOf(
       ...facts.needs.map((one) => orderOf(name, one)),
       ...facts.companion,
       ...(database ? [nodesConstraint(database[1].nodesId, name, nodesOf(definition))] : []),
+      ...(readAddress ? readAddressConstraints(name, checked ?? '', readAddress.id) : []),
     ],
     parts: new Map([
       ...servers.map(({ resource, part }) => [resource.id, part] as const),

@@ -1,13 +1,14 @@
 /** The JSON Schema of a definition, for editors and the API. `parseDefinition` remains the authority on values. */
 import { type OptionKey, optionKeys, type ServiceOption, serviceOptions } from './options.ts';
-import { variableNamePattern } from './validation.ts';
+import { namePatternOf } from './validation.ts';
 
-function valueSchema({ kind, choices, isList }: ServiceOption): object {
+function valueSchema(row: ServiceOption): object {
+  const { kind, choices, isList } = row;
   if (kind === 'flag' || kind === 'switch') return { type: 'boolean' };
   if (kind === 'variables')
     return {
       type: 'object',
-      propertyNames: { pattern: variableNamePattern.source },
+      propertyNames: { pattern: namePatternOf(row).source },
       additionalProperties: { anyOf: [{ type: 'string' }, { type: 'number' }, { type: 'boolean' }] },
     };
   if (kind === 'duration') return { anyOf: [{ type: 'string' }, { type: 'number' }] };

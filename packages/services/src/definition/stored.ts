@@ -127,6 +127,7 @@ export function loadService(configuration: Configuration, service: ServiceParts)
     database: database && {
       found: parametersOf(layout.main),
       nodesId: volumeNodesOf(configuration, { clone: service.name })?.id ?? `${service.name}-nodes`,
+      readId: service.readAddress?.id ?? `${service.name}-read-ip`,
       resourceDefaults: unconditionalValues(configuration.resourceDefaults),
     },
     addresses: layout.addresses.map(({ id }) => id),

@@ -4,6 +4,7 @@ import { fail, formatDuration, nearest, ok, parseDuration, type Result } from '@
 import { unitName } from '@systole/ra';
 import { parseHealthCheck } from '@systole/ra/health-check-attribute';
 import { databaseKinds, hasOption } from '../databases/kinds.ts';
+import { settingProblems } from '../databases/settings.ts';
 import { isApplicationName } from '../preparation.ts';
 import { cronProblem } from './cron.ts';
 import {
@@ -48,7 +49,10 @@ export interface Parsed {
 }
 
 export const serviceNamePattern = /^[A-Za-z_][\w.-]{0,63}$/;
-export const variableNamePattern = /^[A-Za-z_]\w*$/;
+
+/** The names that an option of the kind `variables` takes. */
+export const namePatternOf = ({ isNested }: ServiceOption): RegExp =>
+  isNested === true ? /^[A-Za-z_][\w.-]*$/ : /^[A-Za-z_]\w*$/;
 
 export const nameProblem = (name: string): string | undefined =>
   serviceNamePattern.test(name)
@@ -116,22 +120,31 @@ function parseText(value: unknown, row: ServiceOption, source: Source): Result<s
 
 type Reject = (cause: string, item?: number | string) => undefined;
 
-function parseVariables(value: unknown, reject: Reject): OptionValue {
-  if (!isRecord(value)) return reject('expected variables by name, such as { PORT: 8080 }');
+function parseVariables(value: unknown, row: ServiceOption, reject: Reject): OptionValue {
+  const isSetting = row.isNested === true;
+  const example = isSetting
+    ? 'settings by name, such as { max_connections: 200 }'
+    : 'variables by name, such as { PORT: 8080 }';
+  if (!isRecord(value)) return reject(`expected ${example}`);
   const entries = Object.entries(value).flatMap(([name, given]) => {
     const text = textOf(given);
     // Without a valid name, any part of the entry may be the secret.
-    if (!variableNamePattern.test(name)) reject('expected NAME=VALUE, with only letters, digits and _ in the name');
+    if (!namePatternOf(row).test(name))
+      reject(`expected NAME=VALUE, with only letters, digits${isSetting ? ', dots, hyphens' : ''} and _ in the name`);
     else if (text === undefined) reject(`the value of ${name} must be text`, name);
     else if (/^.*$/.test(text)) return [[name, text] as const];
-    else reject(`the value of ${name} has more than one line; put it in a file, and use --env-file`, name);
+    else
+      reject(
+        `the value of ${name} has more than one line${isSetting ? '' : '; put it in a file, and use --env-file'}`,
+        name,
+      );
     return [];
   });
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 
 function parseValue(value: unknown, row: ServiceOption, source: Source, reject: Reject): OptionValue {
-  if (row.kind === 'variables') return parseVariables(value, reject);
+  if (row.kind === 'variables') return parseVariables(value, row, reject);
   if (row.kind === 'flag' || row.kind === 'switch') {
     if (typeof value !== 'boolean') return reject('expected true or false');
     return value || row.kind === 'switch' ? value : undefined;
@@ -202,6 +215,9 @@ function databaseProblem(definition: Definition, key: OptionKey): string | undef
   const { database, standby = [], allow = [], cluster = '' } = definition;
   if (database === undefined) return undefined;
   if (!hasOption(database, key)) return `does not apply to ${databaseKinds[database].title}`;
+  if (key === 'settings') return settingProblems(database, definition.settings ?? {})[0];
+  const shared = definition.ip?.find((ip) => isSameIp(ip, definition['read-ip'] ?? ''));
+  if (shared !== undefined && (key === 'read-ip' || key === 'ip')) return `uses ${shared} for both writes and reads`;
   if (key === 'standby' && standby.includes(definition['data-from'] ?? ''))
     return 'must not list the node of data-from';
   if (key === 'cluster' && !/^\d+\/[^/]+$/.test(cluster)) return 'must have the form VERSION/NAME, such as 15/main';

@@ -22,7 +22,10 @@ export function* deploy(claim: DrivenClaim, session: Session): Execution<Answer>
   const restarted = Object.keys(memory?.roll?.restarted ?? {});
   for (const text of warnings) yield* call('remark', `warning: ${text}`);
   if (rollback !== undefined)
-    throw explained(yield* observe(), service, rollback, logOf(result), restarted, memory?.roll?.request?.starts);
+    throw explained(yield* observe(), service, rollback, logOf(result), restarted, [
+      command.verb,
+      memory?.roll?.request?.starts,
+    ]);
   yield* host('needFulfilled', service.ids, before);
   const { status, present } = yield* observe();
   const skipped = status.nodes.filter((one) => (node ?? one.name) === one.name && !restarted.includes(one.name));
@@ -44,7 +47,7 @@ function explained(
   { cause, code = 'failed', node: failedNode }: Failure,
   log: string,
   restarted: readonly string[],
-  earlierStarts: readonly string[] | undefined,
+  [verb, earlierStarts]: readonly [string, readonly string[] | undefined],
 ): SystoleError {
   const { name } = service;
   const { nodes, activeNode, addresses } = summaryOf(service, report, present.now);
@@ -62,7 +65,7 @@ function explained(
     if (state !== 'online') return { node, state: 'stopped', text: 'is offline' };
     return { node, state: 'stopped', text: standby === true ? 'is in standby' : 'is stopped, or still starting' };
   });
-  const again = sh`systole service deploy ${name}`;
+  const again = sh`systole service ${verb} ${name}`;
   const meanwhile =
     nodes.length > 0
       ? `It is currently running on ${nodes.join(', ')} with the failed release.`

@@ -98,6 +98,7 @@ function* executePart(dialog: Dialog, { newRun, callerIn }: CommandOptions): Exe
       (yield* intercepted(turn.wait(run), (one) =>
         forward(one.name === 'progress' ? { ...one, name: 'waiting' } : one),
       ));
+    if (dialog.command.verb === 'restart') yield* awaitNeededServices(run, [name]);
     if (dialog.command.verb === 'deploy') yield* awaitNeededServices(run, [name, ...(dialog.command.others ?? [])]);
     const before = yield* observe();
     const plan = yield* planned(dialog);

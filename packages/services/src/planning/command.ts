@@ -81,7 +81,7 @@ export type ServiceCommand =
   | ReplaceCommand
   | DeployCommand
   | PublishCommand
-  | (Common & { readonly verb: 'remove' | 'run' | 'rotate-password' });
+  | (Common & { readonly verb: 'remove' | 'restart' | 'run' | 'rotate-password' });
 
 /** The next definition of the service. @throws SystoleError if the command cannot apply to the current one. */
 export function requestOf(command: DefineCommand | SetCommand, loaded: LoadedService | undefined): ServiceRequest {
@@ -108,6 +108,8 @@ export function turnKindOf(command: ServiceCommand, configuration: Configuration
   switch (command.verb) {
     case 'run':
       return undefined;
+    case 'restart':
+      return 'deploy';
     case 'deploy':
       return command.release === undefined ? 'deploy' : 'service-release';
     case 'publish':

@@ -23,9 +23,13 @@ import { surveyNodes } from './nodes.ts';
 import type { ServicePlan } from './plan.ts';
 import { needQuorum, type Planner, type Planning } from './planner.ts';
 import { needFreeServers, needMembers, ownersOfServers } from './database-nodes.ts';
+import { needUpgraded } from './database-restart.ts';
 import { databaseClaim } from './database-setup.ts';
 import { setupOf } from './database-setups.ts';
 import { needManagedOn } from './database-standbys.ts';
+
+/** These are later parts of the command. They need running servers, and strict mode would stop writes until a standby has been copied. */
+export const laterKeys = ['strict', 'settings', 'read-ip'] as const;
 
 /** Returns the request with its nodes and its installation. */
 function* withServers(planner: Planner, request: ServiceRequest, database: Database): Planning<ServiceRequest> {
@@ -86,8 +90,9 @@ export function* planNewDatabase(planner: Planner, given: ServiceRequest, kind: 
   needQuorum(planner, `setting up ${title}`);
   needMembers(cib.configuration, given.definition);
   refuseDuplicates(cib.configuration, given.definition);
-  // Writes would wait until a standby has been copied, so strict mode is a second part.
-  const first = { ...given, definition: withOptions(given.definition, {}, ['strict']) };
+  const later = laterKeys.filter((key) => given.definition[key] !== undefined && given.definition[key] !== false);
+  if (later.some((key) => key !== 'strict')) needUpgraded(planner);
+  const first = { ...given, definition: withOptions(given.definition, {}, laterKeys) };
   const planned = {
     ...databaseNamed(withNewService(cib.configuration, first, []), name),
     definition: first.definition,
@@ -150,6 +155,6 @@ export function* planNewDatabase(planner: Planner, given: ServiceRequest, kind: 
     },
     announcement: `The command will ${summary}.`,
     work: { type: 'procedure', claim: databaseClaim(planner, input), report },
-    ...(given.definition.strict === true && { hasMore: true }),
+    ...(later.length > 0 && { hasMore: true }),
   };
 }

@@ -3,7 +3,7 @@
  * All other options change as those of any service.
  */
 import { diff } from '@systole/cib';
-import { indented, listed, sh } from '@systole/kernel';
+import { defined, indented, listed, sh } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { credentialsDirectory, databaseKinds } from '../databases/kinds.ts';
 import { nodesOf, withNodes } from '../definition/database-layout.ts';
@@ -14,21 +14,25 @@ import { withChangedService } from '../definition/apply.ts';
 import { changesOf } from '../definition/change-plan.ts';
 import { describeDifference, differingKeys } from '../definition/differences.ts';
 import { type Definition, type OptionKey, withOptions } from '../definition/options.ts';
-import { isSameIp } from '../definition/programs.ts';
+import { preflight, refuseDuplicates } from '../definition/preflight.ts';
+import { ipOf, isSameIp } from '../definition/programs.ts';
 import type { ServiceRequest } from '../definition/request.ts';
+import { serviceNamed } from '../parts.ts';
 import type { DatabaseChange } from '../steps/databases.ts';
 import { admit } from './checks.ts';
 import { expecting } from './expected.ts';
+import { surveyNodes } from './nodes.ts';
 import { type ProcedureWork, type Report, type ServicePlan, unchanged } from './plan.ts';
 import { type ExistingService, needQuorum, type Planner, type Planning } from './planner.ts';
 import { inSequence, planSet } from './set.ts';
 import { needFreeServers, needMembers } from './database-nodes.ts';
+import { needPrepared, needUpgraded, planSettings } from './database-restart.ts';
 import { databaseClaim } from './database-setup.ts';
 import { setupOf } from './database-setups.ts';
 import { needManagedOn, workingStandbys } from './database-standbys.ts';
 
 const nodeKeys = ['data-from', 'standby'] as const;
-const ownKeys = [...nodeKeys, 'tls', 'strict', 'allow'] as const;
+const ownKeys = [...nodeKeys, 'tls', 'strict', 'allow', 'settings', 'read-ip'] as const;
 
 /** The request with only these of its options. */
 const limited = (request: ServiceRequest, current: Definition, keys: readonly OptionKey[]): ServiceRequest => ({
@@ -80,7 +84,7 @@ interface Part {
   readonly request: ServiceRequest;
   /** Replaces the procedure that only edits the configuration. */
   readonly claim?: ProcedureWork['claim'] | undefined;
-  readonly members?: Pick<DatabaseChange, 'handovers' | 'members'>;
+  readonly members?: Pick<DatabaseChange, 'handovers' | 'members' | 'readAddress'>;
   readonly report?: Pick<Report, 'standbys' | 'closing'>;
 }
 
@@ -178,6 +182,41 @@ function planStrict(planner: Planner, database: Database, request: ServiceReques
   return planOf(planner, database, { request, report: { closing } });
 }
 
+/** The change may be what lets the servers start again, so it must not need a primary. */
+function planAnySettings(planner: Planner, database: Database, request: ServiceRequest): ServicePlan {
+  const { name, resource } = database;
+  if (primaryOf(planner.status, resource) !== undefined) return planSettings(planner, database, request);
+  needUpgraded(planner);
+  needPrepared(planner, name);
+  const closing = 'No server was restarted. Each node tests the settings before its next start.';
+  return planOf(planner, database, { request, report: { closing } });
+}
+
+function* planReadAddress(planner: Planner, database: Database, request: ServiceRequest): Planning<ServicePlan> {
+  const { configuration } = planner.cib;
+  const { name, resource, definition: current } = database;
+  const { 'read-ip': ip, nic } = request.definition;
+  if (ip === undefined) return planOf(planner, database, { request });
+  needUpgraded(planner);
+  const definition = { ip: [ip], ...defined({ nic }) };
+  if (!isSameIp(ip, current['read-ip'] ?? '')) {
+    refuseDuplicates(configuration, definition);
+    const { surveys } = yield* surveyNodes(planner, { name, definition, named: new Set(['ip']) });
+    const { problems } = preflight(definition, surveys);
+    if (problems.length > 0 && !planner.isForced)
+      throw refused(`${name} cannot have the read address; nothing was changed:${indented(problems)}`, { problems });
+    for (const text of problems) planner.remark(`warning: ${text}`);
+  }
+  const { readAddress } = serviceNamed(withChangedService(configuration, request, []), name);
+  const isTested = primaryOf(planner.status, resource) !== undefined;
+  if (isTested) needManagedOn(planner, name, []);
+  return planOf(planner, database, {
+    request,
+    members: { handovers: [], ...defined({ readAddress: isTested ? readAddress?.id : undefined }) },
+    report: { closing: `Read-only clients can connect to ${ipOf(ip)}.` },
+  });
+}
+
 export function* planDatabaseChange(
   planner: Planner,
   given: ServiceRequest,
@@ -198,6 +237,8 @@ export function* planDatabaseChange(
   const tls = request.named.has('tls') ? yield* planTls(planner, database, only('tls')) : undefined;
   if (tls !== undefined) parts.push(tls);
   if (changed.includes('allow')) parts.push(planOf(planner, database, { request: only('allow') }));
+  if (changed.includes('settings')) parts.push(planAnySettings(planner, database, only('settings')));
+  if (changed.includes('read-ip')) parts.push(yield* planReadAddress(planner, database, only('read-ip')));
   const unlike = new Set([...changed, ...differingKeys(existing.loaded.stored, request.definition)]);
   const others = only(...unlike.intersection(request.named).difference(new Set(ownKeys)));
   const rest = others.named.size === 0 ? undefined : yield* planSet(planner, others, existing);

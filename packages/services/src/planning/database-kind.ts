@@ -9,10 +9,10 @@ import { partialRequest, type ServiceRequest } from '../definition/request.ts';
 import { loadService } from '../definition/stored.ts';
 import type { ServicePlan } from './plan.ts';
 import type { Planner, Planning } from './planner.ts';
-import { planNewDatabase } from './database-add.ts';
+import { laterKeys, planNewDatabase } from './database-add.ts';
 import { normalized, planDatabaseChange } from './database-change.ts';
 
-/** A repeated `service add` changes nothing, but it turns on the strict mode that had to wait for a standby. */
+/** A repeated `service add` changes nothing, but it adds the options that had to wait for the servers. */
 function* planAddition(planner: Planner, request: ServiceRequest): Planning<ServicePlan> {
   const [{ configuration }, { name, definition }] = [planner.cib, request];
   invariant(definition.database !== undefined, 'the definition describes a database');
@@ -21,7 +21,8 @@ function* planAddition(planner: Planner, request: ServiceRequest): Planning<Serv
   const loaded = loadService(configuration, service);
   const repeated = partialRequest(name, loaded.current, definition);
   const wanted = yield* normalized(planner, repeated, databaseNamed(configuration, name));
-  const found = differences(loaded.current, withOptions(wanted.definition, loaded.current, ['strict']));
+  const awaited = laterKeys.filter((key) => key === 'strict' || loaded.current[key] === undefined);
+  const found = differences(loaded.current, withOptions(wanted.definition, loaded.current, awaited));
   if (found.length > 0)
     throw refused(
       `${name} already exists with other settings:${indented(found.map(describeDifference))}\n` +

@@ -4,11 +4,12 @@ import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '../parts.ts';
 import { initialVersion, mayPrepare, membersOf, preparedDatabases } from '../preparation.ts';
 import type { PasswordRotation } from '../steps/rotation.ts';
+import { needUpgraded } from './database-restart.ts';
 import type { ServicePlan } from './plan.ts';
 import { needQuorum, type Planner } from './planner.ts';
 
 export function planRotation(planner: Planner, service: string): ServicePlan {
-  const { cib, isUpgraded, commandLine, random } = planner;
+  const { cib, commandLine, random } = planner;
   serviceNamed(cib.configuration, service);
   const database = preparedDatabases(cib.configuration).find((one) => one.service === service);
   if (database === undefined)
@@ -18,8 +19,7 @@ export function planRotation(planner: Planner, service: string): ServicePlan {
   if (kind === 'postgresql' && (parameters['repuser'] ?? 'postgres') === owner)
     throw refused(`${service} replicates as the superuser ${owner}; use ALTER ROLE instead`);
   needQuorum(planner, '"service rotate-password"');
-  // Only for feature set 16, whose nodes would keep the old password.
-  if (!isUpgraded) throw refused('the members run different releases of Systole; finish the upgrade first');
+  needUpgraded(planner);
   const running = membersOf(cib, resource).filter(({ role }) => role !== undefined);
   if (running[0]?.role !== 'primary') throw refused(`${service} has no primary; see "systole status"`);
   const paused = running.find(({ node }) => !mayPrepare(cib, node, database));

@@ -52,11 +52,18 @@ function noteOutages({ remark }: Planner, services: readonly ServiceParts[]): vo
 export const planDeploy = (planner: Planner, command: DeployCommand): Planning<ServicePlan> =>
   command.release === undefined ? planRestart(planner, command) : planRelease(planner, command, command.release);
 
-function* planRestart(planner: Planner, { name, node, minUptimeMs }: DeployCommand): Planning<ServicePlan> {
+/** Also plans `service restart`, which keeps the stored commands of the release. */
+export function* planRestart(
+  planner: Planner,
+  { verb, name, node, minUptimeMs }: Pick<DeployCommand, 'name' | 'node' | 'minUptimeMs'> & { readonly verb: string },
+): Planning<ServicePlan> {
   const { cib, status, present, isDryRun, remark } = planner;
   const roll = planRoll(cib, present, { name, node, minUptimeMs });
   const service = serviceNamed(cib.configuration, name);
-  checkRetirement(planner, [service.name], []);
+  // Only for feature set 16, which always retires them.
+  if (verb === 'deploy' || !planner.isUpgraded) checkRetirement(planner, [service.name], []);
+  const claim = deployClaim(roll, status.node);
+  const asRestart = { command: planner.commandLine, input: { ...roll, keepsRelease: true } };
   yield* checkStandbys(planner, service);
   noteOutages(planner, [service]);
   const selection = { name, order: roll.nodes, verdicts: reachabilityIn(cib) };
@@ -69,7 +76,7 @@ function* planRestart(planner: Planner, { name, node, minUptimeMs }: DeployComma
       text: `${name} would be restarted on ${roll.nodes.join(', then on ') || 'no node'}.`,
     },
     steps: isDryRun ? restartSteps(planner, service) : [],
-    work: { type: 'deploy', claim: deployClaim(roll, status.node) },
+    work: { type: 'deploy', claim: verb === 'deploy' ? claim : { ...claim, ...asRestart } },
   };
 }
 

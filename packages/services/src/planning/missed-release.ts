@@ -35,7 +35,7 @@ export function checkRetirement(
       `this deploy would retire the stored --run of ${listed(retired)}, which ${listed(lacking)} may still need to install the current release. ` +
         (replaced.length > 0
           ? `Deploy them together with ${listed(replaced)}`
-          : `To restart only, run: ${sh`systole resource restart ${deployed[0] ?? ''}`}`) +
+          : `To restart only, run: ${sh`systole service restart ${deployed[0] ?? ''}`}`) +
         '. If you install the release there yourself, use --force',
     );
   if (!isDryRun)

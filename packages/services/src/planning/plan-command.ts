@@ -3,12 +3,14 @@ import { servicesOfConfiguration } from '@systole/cib';
 import { defined, SystoleError } from '@systole/kernel';
 import { needNoLostChange, settingsOf } from '../definition/concurrent-edit.ts';
 import type { Definition } from '../definition/options.ts';
-import { loadService } from '../definition/stored.ts';
+import { databaseNamed } from '../definition/database.ts';
+import { definitionOf, loadService } from '../definition/stored.ts';
 import { requestRun } from '../jobs/request-run.ts';
 import { serviceNamed } from '../parts.ts';
 import { requestOf, type ServiceCommand } from './command.ts';
+import { planDatabaseRestart } from './database-restart.ts';
 import { planRotation } from './database-rotation.ts';
-import { planDeploy } from './deploy.ts';
+import { planDeploy, planRestart } from './deploy.ts';
 import { kindOf } from './kinds.ts';
 import { ChoiceNeeded } from './local-data.ts';
 import type { Message, Planned, ServicePlan } from './plan.ts';
@@ -48,6 +50,12 @@ function* planOf(planner: Planner, command: ServiceCommand): Planning<ServicePla
       return yield* planReplace(planner, command);
     case 'deploy':
       return yield* planDeploy(planner, command);
+    case 'restart': {
+      const { configuration } = planner.cib;
+      return definitionOf(configuration, command.name).database === undefined
+        ? yield* planRestart(planner, command)
+        : planDatabaseRestart(planner, databaseNamed(configuration, command.name));
+    }
     case 'publish':
       return yield* planPublish(planner, command);
     case 'rotate-password':

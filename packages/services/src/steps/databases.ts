@@ -3,9 +3,19 @@ import { type Change, type Cib, copyKeepersOf, copyRecordOf, withCopyRecord, wit
 import type { Draft } from '@systole/language/draft/draft';
 import { withValue } from '@systole/language/model/values';
 import type { ServerHandover } from '@systole/procedures/database-task';
-import { announced, applying, type Step, stopAndRemove } from '@systole/procedures/driven-steps';
+import {
+  announced,
+  applying,
+  done,
+  isSettled,
+  type Situation,
+  type Step,
+  stopAndRemove,
+} from '@systole/procedures/driven-steps';
 import type { Task } from '@systole/procedures/task';
 import { type CopyRecord, emptyCopyRecord, lastPrimaryOf, withCopyState, withRejoin } from '@systole/ra/copy-record';
+import { nodesOf, problemsOf } from './copies.ts';
+import { restored } from './restoring.ts';
 import { isServing } from './serving.ts';
 import { removeService } from './steps.ts';
 
@@ -40,6 +50,8 @@ export interface DatabaseChange {
   readonly handovers: readonly Handover[];
   /** The standbys that join or leave an existing database. */
   readonly members?: { readonly added: readonly string[]; readonly removed: readonly string[] };
+  /** The primitive of a new `read-ip`. The change is undone unless that starts. */
+  readonly readAddress?: string;
   /** Gives the database its definition. */
   readonly change: Change;
 }
@@ -117,15 +129,32 @@ function withMembers(cib: Cib, { resource, primary, handovers, members }: Databa
   return withCopyRecord(cib, resource, rejoining.reduce(withRejoin, outdated));
 }
 
+/** The cluster may seem idle before it has seen the change. */
+const noticeMs = 2000;
+
+const startingReadAddress = (name: string, id: string): Step => ({
+  text: `starting the read address of ${name}`,
+  decide: (round) => {
+    if (!isSettled(round, [id]) || round.lasted('idle') < noticeMs) return undefined;
+    if (nodesOf(round.state, id).length > 0) return done;
+    const [problem] = problemsOf(round.state, [id]);
+    return problem && { cause: `the read address of ${name} ${problem.what} on ${problem.node}: ${problem.reason}` };
+  },
+});
+
 /** The standbys are admitted together and last, because their servers cannot be restored once a copy has begun. */
 export function databaseSteps(input: DatabaseChange): readonly Step[] {
-  const { name, primary, creation, handovers, change } = input;
+  const { name, primary, creation, handovers, change, readAddress } = input;
   return [
     ...(creation === undefined ? [] : creationSteps(input, creation)),
     ...handovers.filter(({ node }) => node !== primary).flatMap(handoverSteps),
     {
       text: `updating the nodes and the settings of ${name}`,
       edit: (cib) => withMembers(applying(change)(cib), input),
+      ...(readAddress !== undefined && {
+        undo: [{ text: 'restoring the configuration', decide: ({ cib }: Situation) => restored(cib, change) }],
+      }),
     },
+    ...(readAddress === undefined ? [] : [startingReadAddress(name, readAddress)]),
   ];
 }

@@ -1,6 +1,8 @@
 /** The kinds of driven procedures. Stored positions refer to these steps, so a released kind must keep them. */
 import type { Step } from '@systole/procedures/driven-steps';
 import type { Kinds } from '@systole/procedures/driven/advance';
+import { databaseRestartKind } from '../preparation.ts';
+import { type DatabaseRestart, databaseRestartSteps } from './database-restart.ts';
 import { type DatabaseChange, databaseSteps } from './databases.ts';
 import { formerSetupSteps } from './former-setups.ts';
 import { conversionSteps, encryptionSteps, type PairConversion, type PairEncryption } from './postgresql.ts';
@@ -40,6 +42,8 @@ function ownStepsOf(kind: string, input: unknown, holder: string): readonly Step
       return encryptionSteps(input as PairEncryption);
     case 'service-rotate-password':
       return rotationSteps(input as PasswordRotation);
+    case databaseRestartKind:
+      return databaseRestartSteps(input as DatabaseRestart);
     case 'service-database':
       return databaseSteps(input as DatabaseChange);
     case 'service-add':
@@ -79,6 +83,10 @@ const subjectOf: Kinds['subjectOf'] = (kind, input) => {
     case 'service-replicate': {
       const { volume, existing } = input as VolumeSetup;
       return { verb: existing === undefined ? 'add' : 'set', service: volume.name };
+    }
+    case databaseRestartKind: {
+      const { name, change } = input as DatabaseRestart;
+      return { verb: change === undefined ? 'deploy' : 'set', service: name };
     }
     case 'service-database': {
       const { name, creation } = input as DatabaseChange;

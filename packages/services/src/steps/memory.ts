@@ -1,5 +1,6 @@
 /** What the steps of a service procedure record for later steps, and for the command's final report. */
 import type { Deciding, Decision, Round, Step } from '@systole/procedures/driven-steps';
+import type { TrialMemory } from '../preparation.ts';
 import type { RolloutMemory } from '../versions/rollouts.ts';
 
 /** What the client probes reported before the procedure changed anything. */
@@ -34,7 +35,21 @@ export interface Roll {
   readonly request?: RollRequest;
 }
 
+/** The restart of a database, or the change of its settings. */
+export interface DatabaseRoll extends TrialMemory {
+  readonly restarts: Readonly<Record<string, number>>;
+  /** The primary and the standbys that had caught up when it began. */
+  readonly working: readonly string[];
+  readonly wasDegraded: boolean;
+  readonly hadAddresses: boolean;
+  /** The node to which it has moved the primary. */
+  readonly target?: string;
+  /** The standbys that the cluster would not promote. */
+  readonly declined?: readonly string[];
+}
+
 export interface ServiceMemory extends RolloutMemory {
+  readonly database?: DatabaseRoll;
   /** The service on which the client probes are asked for verdicts. The members read this (`servicesUnderTest` in `cib`). */
   readonly probed?: string;
   readonly baseline?: Baseline;

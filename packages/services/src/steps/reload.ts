@@ -18,7 +18,7 @@ export interface Reload extends Selection {
 export function admitReload(reload: Reload, results: ReadonlyMap<string, ReloadResult>): readonly string[] {
   const { name, order, isForced } = reload;
   const refusal = (text: string): SystoleError => refused(`${name} was not reloaded${text}`);
-  const restart = sh`systole service deploy ${name}`;
+  const restart = sh`systole service restart ${name}`;
   const silent = order.filter((node) => !results.has(node));
   if (silent.length > 0)
     throw refusal(`: ${silent.join(', ')} did not respond, or is a remote node. To reload another node, use --node`);

@@ -19,6 +19,7 @@ import {
 } from '@systole/cib';
 import { isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
 import type { DrivenClaim } from '@systole/procedures/driven-record';
+import { databaseRestartKind } from '../preparation.ts';
 import { kinds } from './kinds.ts';
 import type { RolloutPlan } from './rollout-plan.ts';
 import type { ServiceAddition, ServiceChange, ServiceRemoval } from './steps.ts';
@@ -54,7 +55,7 @@ export function claimScope(
 
 /** Undefined for a procedure that works on the disks or files of nodes. */
 function changesOf({ kind, input }: Pick<DrivenClaim, 'kind' | 'input'>): readonly Change[] | undefined {
-  if (isDeployKind(kind) || kind === 'service-publish') return [];
+  if (isDeployKind(kind) || kind === 'service-publish' || kind === databaseRestartKind) return [];
   if (kind === 'service-add') return [(input as ServiceAddition).change];
   if (kind === 'service-remove') return [(input as ServiceRemoval).stop];
   if (kind !== 'service-set') return undefined;

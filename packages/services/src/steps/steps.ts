@@ -74,7 +74,10 @@ export interface ServiceChange {
   };
 }
 
-export type ServiceDeploy = RollPlan;
+export interface ServiceDeploy extends RollPlan {
+  /** It is only a restart, so the stored commands of the release stay. */
+  readonly keepsRelease?: true;
+}
 
 export interface ServiceRemoval {
   readonly name: string;
@@ -220,7 +223,7 @@ export function deploySteps(deploy: ServiceDeploy): readonly ServiceStep[] {
   const withdraw = { text: `ending the restart of ${endpoints.name}`, edit: withoutRollRequest(endpoints.name) };
   const retire: ServiceAction['decide'] = ({ cib }) => ({
     ...done,
-    cib: withoutRelease(endpoints.name)(cib),
+    ...(deploy.keepsRelease !== true && { cib: withoutRelease(endpoints.name)(cib) }),
     memory: { probed: endpoints.name },
   });
   return unlessStopped(endpoints.name, [

@@ -1,4 +1,4 @@
-/** `systole service start`, `stop`, `move`, `clear`, `cleanup` and `refresh`: the resource commands, for a whole service. */
+/** `systole service start`, `stop`, `restart`, `move`, `clear`, `cleanup` and `refresh`: the resource commands, for a whole service. */
 import type { ServiceParts } from '@systole/cib';
 import { started, stopped, subjectsOf } from '@systole/diagnostics/outcome/wanted-state';
 import { Draft } from '@systole/language/draft/draft';
@@ -35,6 +35,22 @@ export const stop: Command = async (context, [name = '']) => {
     tops,
     () => wanted,
   );
+};
+
+/** A bare address and a hand-written promotable clone have no servers that could take turns. */
+export const restart: Command = async (context, [name = '']) => {
+  const { configuration } = await context.client.cib();
+  const service = serviceNamed(configuration, name);
+  const [{ layoutOf }, { isPromotable }, { databaseOf }, { commandLine, runService }] = await Promise.all([
+    import('@systole/services/definition/layout'),
+    import('@systole/services/definition/adoption'),
+    import('@systole/services/definition/database-layout'),
+    import('./command.ts'),
+  ]);
+  const layout = layoutOf(configuration, service);
+  if (service.servers.length === 0 || (isPromotable(layout) && databaseOf(layout) === undefined))
+    return await (await import('../resource/resource.ts')).restart(context, [name]);
+  await runService(context, { verb: 'restart', name, commandLine: commandLine('restart', [name]) });
 };
 
 export const move: Command = async (context, args) => {

@@ -6,6 +6,7 @@ import { differingKeys, withoutSecrets } from '@systole/services/definition/diff
 import { type Definition, keysOf, mapOptions, serviceOptions, withOptions } from '@systole/services/definition/options';
 import { layoutOf, metaOf } from '@systole/services/definition/layout';
 import { manualEdits } from '@systole/services/definition/manual-edits';
+import { hasVariables } from '@systole/services/definition/options';
 import { loadService } from '@systole/services/definition/stored';
 import { databaseNamed } from '@systole/services/definition/database';
 import { setupOf } from '@systole/services/planning/database-setups';
@@ -70,7 +71,9 @@ async function exportService(
   const database = definition.database && (await databaseToRebuild(context, configuration, name));
   const masked = withoutSecrets(definition);
   const places = differingKeys(definition, masked).flatMap((key) =>
-    key === 'env' ? Object.keys(masked.env ?? {}).filter((one) => masked.env?.[one] !== definition.env?.[one]) : key,
+    hasVariables(key)
+      ? Object.keys(masked[key] ?? {}).filter((one) => masked[key]?.[one] !== definition[key]?.[one])
+      : key,
   );
   const advice = 'This cluster keeps the real values; for another one, fill them in, or move them to an env-file';
   const secrets =
