@@ -127,40 +127,60 @@ async function lowersLimit(site: Site): Promise<void> {
   await site.cluster.sh('n2', stall[1]);
 }
 
-/** The standby misses the change, and `CONFIG REWRITE` copies the user into the main file. */
+/** `CONFIG REWRITE` copies the user into the main file. */
 async function keepsUsers(site: Site): Promise<void> {
   const { cluster } = site;
-  await site.systole('--wait node standby n2');
-  await site.readsFrom('primary');
   await site.set('user.app=on >Secret-2 ~* +@all');
-  await site.systole('--wait node online n2');
   const login = 'REDISCLI_AUTH=Secret-2 redis-cli -e --user app ACL WHOAMI';
-  await eventually(async () => expect(await site.onBoth(login)).toEqual(['app', 'app']));
+  expect(await site.onBoth(login)).toEqual(['app', 'app']);
   await site.onBoth(`${redis} CONFIG REWRITE`);
-  await site.readsFrom('standby');
   await site.systole('service restart redis');
   expect(await site.onBoth(login)).toEqual(['app', 'app']);
   const shown = 'configure show; systole export; systole service show redis; systole history events; journalctl';
   expect((await cluster.trySh('n1', `systole ${shown}`)).stdout).not.toContain('Secret-2');
 }
 
-test.for(['postgresql', 'mariadb', 'redis'] as const)(
-  '%s is restarted and reconfigured one node at a time, and its read address follows the standby',
-  { ...skipIf(notHere, unmet), timeout: 900_000 },
-  async (kind) => {
+test(
+  'postgresql, mariadb and redis are restarted and reconfigured one node at a time, and their read addresses follow the standbys',
+  { ...skipIf(notHere, unmet), timeout: 1_200_000 },
+  async () => {
     await using cluster = await SystemdCluster.open(await buildDebianPackage(), ['n1', 'n2']);
     await cluster.onAll(
       `rm -f /etc/init.d/redis-server /etc/init.d/mariadb; echo 'requirepass Secret-1' >>/etc/redis/redis.conf`,
     );
     await cluster.form();
     await cluster.enableFencing();
-    const site = new Site(cluster, kind);
-    await site.systole(`service add ${kind} --database ${kind} --data-from n1 ${site.addresses}`);
-    await changes(site);
-    if (kind === 'postgresql') await lowersLimit(site);
-    if (kind === 'redis') await keepsUsers(site);
-    expect(await site.systole('export | systole apply -')).toContain('the cluster matches the file');
-    await site.systole(`service set ${kind} --unset read-ip --unset setting=${databases[kind].text[0]}`);
-    expect(await site.places()).toMatchObject({ reader: undefined });
+    const sites = (['postgresql', 'mariadb', 'redis'] as const).map((kind) => new Site(cluster, kind));
+    // Most of the time is spent waiting, so the kinds run concurrently. One that fails does not stop the others.
+    const each = async (step: (site: Site) => Promise<unknown>): Promise<void> => {
+      const results = await Promise.allSettled(sites.map(step));
+      expect(results.filter(({ status }) => status === 'rejected')).toEqual([]);
+    };
+    for (const site of sites)
+      await site.systole(`service add ${site.kind} --database ${site.kind} --data-from n1 ${site.addresses}`);
+    await each(async (site) => {
+      await changes(site);
+      if (site.kind === 'postgresql') await lowersLimit(site);
+      if (site.kind === 'redis') await keepsUsers(site);
+    });
+    expect(await cluster.sh('n1', 'systole export | systole apply -')).toContain('the cluster matches the file');
+
+    // A node that has missed a change gets it before it starts its server.
+    await cluster.sh('n2', 'systole --wait node standby n2');
+    await each(async (site) => {
+      await site.readsFrom('primary');
+      await site.set(`${databases[site.kind].text[0]}=DO 2`);
+    });
+    await cluster.sh('n2', 'systole --wait node online n2');
+    await each(async (site) => {
+      const {
+        show,
+        text: [name],
+      } = databases[site.kind];
+      await eventually(async () => expect(await site.onBoth(show(name))).toEqual(['DO 2', 'DO 2']));
+      await site.systole(`service set ${site.kind} --unset read-ip --unset setting=${name}`);
+      expect(await site.places()).toMatchObject({ reader: undefined });
+      expect((await cluster.trySh('n1', show(name))).stdout).not.toContain('DO 2');
+    });
   },
 );

@@ -381,6 +381,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   fails('service verify worker', 1, /has no replicated volume/),
   fails('service replace-disk worker n1 /dev/none', 1, /has no replicated volume/),
   fails('service replace-node worker n1 n2 /dev/none', 1, /has no replicated volume/),
+  of('service restart worker', { says: /worker was restarted on/ }),
   fails('service rotate-password worker', 1, /is not a PostgreSQL, MariaDB or Redis database/),
   fails('service promote worker n1', 1, /has no replicated volume/),
   fails('service rejoin worker n1', 1, /is not a replicated PostgreSQL, MariaDB or Redis database/),

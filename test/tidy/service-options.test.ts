@@ -27,6 +27,8 @@ const evidence: Readonly<Record<OptionKey, Evidence>> = {
   tls: [postgresql, '--no-tls', 'hostssl'],
   allow: [postgresql, '--allow', 'pg_hba.conf'],
   databases: ['netns/database-nodes.test.ts', '--create-database', 'SELECT number FROM orders'],
+  settings: ['netns/database-settings.test.ts', '--setting', 'SHOW ${name}'],
+  'read-ip': ['netns/database-settings.test.ts', '--read-ip', 'ip -o address'],
   cluster: [databases, 'cluster: 15/second', '-p 5433'],
   'server-config': [databases, 'server-config: /etc/redis/redis-second.conf', '-p 6380'],
   ip: [discovery, '--ip 198.51.100.7/32', 'address show side'],

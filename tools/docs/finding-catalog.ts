@@ -27,6 +27,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'version.failed':
     'A node could not install the current files or release of a service, and runs it only as a last resort.',
   'copies.outdated': 'DRBD data on some nodes is outdated, so they cannot be promoted.',
+  'database.pendingRestart': 'A MariaDB or Redis server needs a restart for some of its `settings`.',
   'database.unprepared':
     "A node could not apply a database's definition: its credentials, units, configuration files or accounts.",
   'deploy.failed': 'The last deploy of a service has failed within a day, while no command was waiting for it.',

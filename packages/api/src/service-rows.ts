@@ -42,6 +42,8 @@ export interface ServiceRow {
   readonly resources: readonly string[];
   /** `node` is absent while no node is known to have the address. */
   readonly addresses: readonly { readonly resource: string; readonly ip: string; readonly node?: string }[];
+  /** The `read-ip` of a database. */
+  readonly readAddress?: { readonly ip: string; readonly node?: string };
   /** Sorted by node. A cloned service also lists the nodes on which it is stopped because of a failure. */
   readonly instances: readonly ServiceInstance[];
   /** Absent unless it is running with a floating address. */
@@ -132,9 +134,14 @@ export const healthyShare = (services: readonly ServiceRow[]): readonly [healthy
 ];
 
 /** `10.0.0.100, fd00::100 on n1`, with one such part for each node. */
-export const describeAddresses = ({ addresses, state }: Pick<ServiceRow, 'addresses' | 'state'>): string =>
+export const describeAddresses = ({
+  addresses,
+  readAddress,
+  state,
+}: Pick<ServiceRow, 'addresses' | 'readAddress' | 'state'>): string =>
   [...Map.groupBy(addresses, ({ node }) => node ?? (state === 'unknown' ? 'an unknown node' : 'no node'))]
     .map(([node, own]) => `${own.map(({ ip }) => ip).join(', ')} on ${node}`)
+    .concat(readAddress ? `reads at ${readAddress.ip} on ${readAddress.node ?? 'no node'}` : [])
     .join('; ');
 
 /** While the cluster is starting, moving or probing a service, no finding may report yet that it is unavailable. */

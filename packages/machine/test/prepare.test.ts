@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { fingerprintOf, type Secrets } from '../src/databases/credentials.ts';
 import type { NodeDriver, SharedState } from '../src/databases/node-driver.ts';
 import { type NodeStore, prepareNode } from '../src/databases/prepare.ts';
+import type { SettingsDriver } from '../src/databases/server-settings.ts';
 
 const secretsNamed = (name: string): Secrets => ({ password: name, 'certificate.pem': name, 'key.pem': name });
 const credentials = secretsNamed('ours');
@@ -43,6 +44,7 @@ class Machine {
     const driver: NodeDriver = {
       user: 'db',
       readsCredentials: true,
+      settings: { read: () => undefined } as SettingsDriver,
       lacksLogin: () => this.secrets === undefined,
       hasRunBefore: () => false,
       share: () => Promise.resolve({}),
@@ -60,6 +62,8 @@ class Machine {
       },
     };
     const store: NodeStore = {
+      readLoaded: () => undefined,
+      storeLoaded: () => write({}),
       readSecrets: () => this.secrets,
       storeSecrets: (secrets) => write({ secrets }),
       readShared: () => this.shared,

@@ -63,9 +63,9 @@ const olderNames: Readonly<Record<string, string>> = {
 /** Returns the meta attributes under the names that agents use, including former names. */
 function metaForAgent(context: OperationContext): Readonly<Record<string, string>> {
   const meta: Record<string, string> = {};
-  // Names with a colon are for the executor.
+  // Names with a colon are for the executor. The settings of a database may have secrets, and no agent reads them.
   for (const [name, value] of Object.entries(context.meta))
-    if (!name.includes(':')) meta[name.replaceAll('-', '_')] = value;
+    if (!name.includes(':') && !/^server[-_]settings$/.test(name)) meta[name.replaceAll('-', '_')] = value;
   for (const [name, older] of Object.entries(olderNames)) {
     const value = meta[name];
     if (value !== undefined) meta[older] ??= value;

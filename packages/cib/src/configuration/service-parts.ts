@@ -71,7 +71,7 @@ function rowsOf(top: Resource, parts: ReadonlyMap<string, ServicePart>): readonl
 }
 
 function partsOf(
-  { name: service, isMarked, servers, addresses, volume }: ServiceParts,
+  { name: service, isMarked, servers, addresses, readAddress, volume }: ServiceParts,
   primitives: ReadonlyMap<string, Primitive>,
 ): readonly Entry[] {
   const isGenerated = (id: string, suffix: string): boolean => id.replace(/\d+$/, '') === `${service}-${suffix}`;
@@ -106,6 +106,7 @@ function partsOf(
     ...addresses
       .filter(({ id }) => programs.length > 0 && isOwnAddress(id))
       .map(({ id, ip }) => entry(id, 'address', addresses.length === 1 ? 'address' : `address ${ip}`)),
+    ...(readAddress === undefined ? [] : [entry(readAddress.id, 'address', 'read address')]),
     ...(volume === undefined ? [] : [entry(volume.primitive, 'data', 'data')]),
   ];
 }

@@ -1,9 +1,18 @@
 /** Reports what a node could not prepare for a database. It keeps trying. */
 import type { StatusFinding } from '@systole/api';
-import { type Cib, configuredNames, nodeFacts, readFacts, transientAttributes } from '@systole/cib';
-import { printable } from '@systole/kernel';
+import {
+  allPrimitives,
+  type Cib,
+  commandFor,
+  configuredNames,
+  nodeFacts,
+  readFacts,
+  traitsOf,
+  transientAttributes,
+} from '@systole/cib';
+import { listed, printable } from '@systole/kernel';
 
-export const preparationFindings = ({ configuration, status }: Cib): readonly StatusFinding[] =>
+const problems = ({ configuration, status }: Cib): readonly StatusFinding[] =>
   status.nodes
     .filter(({ inCluster }) => inCluster === 'true')
     .flatMap((state) =>
@@ -21,3 +30,29 @@ export const preparationFindings = ({ configuration, status }: Cib): readonly St
         } as const;
       }),
     );
+
+/** A procedure that asks restarts the servers itself. PostgreSQL's agent reports a pending restart for all of its files. */
+function pendingRestarts({ configuration, status }: Cib): readonly StatusFinding[] {
+  const isReported = (resource: string): boolean =>
+    traitsOf(allPrimitives(configuration.resources).find(({ id }) => id === resource)?.agent).database?.kind !==
+    'postgresql';
+  return status.nodes
+    .filter(({ inCluster }) => inCluster === 'true')
+    .flatMap((state) =>
+      readFacts(transientAttributes(state), nodeFacts.preparation).flatMap(([resource, { settings }]) => {
+        const { pending = [], request } = settings ?? {};
+        if (pending.length === 0 || request !== undefined || !isReported(resource)) return [];
+        const [node, names] = [state.name ?? state.id, configuredNames(configuration)];
+        return {
+          code: 'database.pendingRestart',
+          level: 'note',
+          text: `${names.serviceOf(resource)} on ${node} has a pending restart, for ${printable(listed(pending))}`,
+          advice: `run: ${commandFor(names, 'restart', resource)}`,
+          about: { resource, node },
+          cures: [],
+        } as const;
+      }),
+    );
+}
+
+export const preparationFindings = (cib: Cib): readonly StatusFinding[] => [...problems(cib), ...pendingRestarts(cib)];

@@ -119,7 +119,8 @@ export function serviceRows(
     };
   };
   return services.flatMap((service): readonly ServiceRow[] => {
-    const own = service.ids.flatMap((id) => primitives.get(id) ?? []);
+    const { readAddress } = service;
+    const own = service.ids.flatMap((id) => (id === readAddress?.id ? [] : (primitives.get(id) ?? [])));
     // A group of fence devices, or one that is defined by a template.
     if (own.length > 0 && own.every(({ isFenceDevice }) => isFenceDevice)) return [];
     const volume = own.find(({ name }) => name === service.volume?.primitive);
@@ -152,6 +153,9 @@ export function serviceRows(
         ip,
         ...defined({ node: primitives.get(id)?.servers[0] }),
       })),
+      ...(readAddress && {
+        readAddress: { ip: readAddress.ip, ...defined({ node: primitives.get(readAddress.id)?.servers[0] }) },
+      }),
       instances: [...active, ...(isShort ? stopped : [])].toSorted(byNode),
       ...defined({ clients, failover, data: service.data }),
     };
@@ -277,7 +281,7 @@ const isLonePrimary = ({ rows }: Primitive): boolean =>
 
 /** For a service that is available. */
 function impairment(
-  { instances, addresses }: Pick<ServiceRow, 'instances' | 'addresses'>,
+  { instances, addresses, readAddress }: Pick<ServiceRow, 'instances' | 'addresses' | 'readAddress'>,
   parts: Servers,
   missing: readonly string[],
   storage: readonly string[],
@@ -293,6 +297,7 @@ function impairment(
     ),
     ...(missing.length === 0 ? [] : [`not running on ${listed(missing)}`]),
     ...storage,
+    ...(readAddress && readAddress.node === undefined ? [`the read address ${readAddress.ip} is on no node`] : []),
     // Each replica of a bundle can have an address of its own.
     ...primitives
       .flatMap(({ rows }) => rows)

@@ -150,6 +150,27 @@ describe.for(databaseNames)('%s', (kind) => {
     expect(verdictOn(before, plan)).toMatchObject({ code: 'conflict', cause: expect.stringContaining(flag) });
   });
 
+  test('gets its settings and its read address in later parts, and stores settings only in the last step', () => {
+    const line = '--ip 10.0.0.9 --standby n2 --setting timeout=5 --read-ip 10.0.0.10';
+    expect(change(empty, line).hasMore).toBe(true);
+    const before = existing(kind, '--setting timeout=5');
+    const { kind: procedure, input } = claimOf(change(before, '--setting timeout=5'));
+    const edits = kinds.stepsOf(procedure, input, 'n1')?.map((step) => 'edit' in step);
+    expect([databaseNamed(before.configuration, kind).definition.settings, edits]).toEqual([
+      undefined,
+      [false, false, true],
+    ]);
+    const after = executed(before, change(before, '--setting timeout=5'));
+    expect(change(after, '--setting timeout=5').action).toBe('unchanged');
+  });
+
+  test('is not restarted without a standby that has caught up, unless that is forced', () => {
+    const [cib, alone] = [existing(kind), { roles: { n1: 'primary', n2: 'catching-up' } }];
+    const restart = { verb: 'restart', name: kind, commandLine: 'service restart' } as const;
+    expect(() => planOf(cib, restart, alone)).toThrow('use --force');
+    expect(claimOf(planOf(cib, { ...restart, isForced: true }, alone)).kind).toBe('service-restart');
+  });
+
   test('does not replace the data of a standby', () => {
     const world = { servers: { n1: data, n2: data } };
     expect(() => change(empty, '--ip 10.0.0.9 --data-from n1', world)).toThrow(/n2: .*contains 3 keys/u);

@@ -43,6 +43,8 @@ const definitionsOf = (database: DatabaseName): fc.Arbitrary<Definition> =>
       strict: maybe(true, false),
       allow: fc.constantFrom(['samenet'], ['10.1.0.0/24', '10.2.0.0/24']),
       databases: maybe(['shop'], ['shop', 'wiki']),
+      'read-ip': maybe('10.0.0.101/24', '10.0.0.102'),
+      settings: maybe<Definition['settings']>({ timeout: '5' }, { timeout: '', masked_secret: `it's "a" b` }),
       check: maybe('tcp://localhost:5432'),
       'start-timeout': maybe('3min'),
       'stop-timeout': maybe('10min'),
@@ -72,7 +74,9 @@ const apply = (before: Configuration, definition: Definition, name = 'db'): Conf
 function set(before: Configuration, definition: Definition): Configuration {
   const { current } = loaded(before, 'db');
   const removals = keysOf(current).flatMap((key) => (definition[key] === undefined ? { key } : []));
-  return stagesOf(before, partialRequest('db', current, definition, removals), []).final;
+  const dropped = Object.keys(current.settings ?? {}).filter((name) => definition.settings?.[name] === undefined);
+  const all = [...removals, ...dropped.map((value) => ({ key: 'settings' as const, value }))];
+  return stagesOf(before, partialRequest('db', current, definition, all), []).final;
 }
 
 const editsOf = (configuration: Configuration, name = 'db'): readonly string[] =>
@@ -80,19 +84,21 @@ const editsOf = (configuration: Configuration, name = 'db'): readonly string[] =
 
 /** Without the IDs of constraints, and the order of sets, which depend on the history. */
 function behaviorOf(configuration: Configuration) {
-  const { addressTops } = serviceNamed(configuration, 'db');
+  const { addressTops, readAddress } = serviceNamed(configuration, 'db');
   const unordered = (values: Iterable<readonly [string, string]>) =>
     Object.fromEntries([...values].map(([name, value]) => [name, writtenWords(value).toSorted()]));
   const nameOf = (id = ''): string => (addressTops.includes(id) ? 'addresses' : id);
   return {
     clone: unordered(unconditionalValues(configuration.resources.find(({ id }) => id === 'db')?.meta ?? [])),
-    primitives: allPrimitives(configuration.resources).map(({ id, agent, parameters, meta, operations }) => [
-      id,
-      agent,
-      unordered(unconditionalValues(parameters)),
-      unordered(unconditionalValues(meta)),
-      operations.list.map(({ name, role, interval, timeout }) => [name, role, interval, timeout]),
-    ]),
+    primitives: allPrimitives(configuration.resources)
+      .toSorted((a, b) => Number(a.id === readAddress?.id) - Number(b.id === readAddress?.id))
+      .map(({ id, agent, parameters, meta, operations }) => [
+        id,
+        agent,
+        unordered(unconditionalValues(parameters)),
+        unordered(unconditionalValues(meta)),
+        operations.list.map(({ name, role, interval, timeout }) => [name, role, interval, timeout]),
+      ]),
     constraints: configuration.constraints
       .map((one) => {
         const ends =
