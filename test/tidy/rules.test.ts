@@ -17,6 +17,7 @@ const kinds = new Set([
 const arrangements: readonly OptionKey[] = [
   'start-order',
   'ip',
+  'read-ip',
   'stateless',
   'disk',
   'standby',

@@ -25,6 +25,7 @@ test("text is searched for secrets only if it is another program's output", () =
     'daemon/src/host/versions/version-host.ts',
     'lrm/src/failure-output.ts',
     'lrm/src/runner.ts',
+    'machine/src/databases/server-settings.ts',
     'stonith/src/devices/jobs.ts',
   ]);
 });

@@ -76,7 +76,14 @@ export { maskEdits } from './changes/masked-edits.ts';
 export * from './secrets/kept.ts';
 export { hidden, type Mask, reveal, type Secret } from './secret-values/secret.ts';
 export { maskCib, maskRecipient, maskSecrets, secretsIn } from './secrets/structure.ts';
-export { isSecretName, maskSetting, maskValue, maskVariable, settingsMetaName } from './secret-values/values.ts';
+export {
+  isSecretName,
+  isSecretSetting,
+  maskSetting,
+  maskValue,
+  maskVariable,
+  settingsMetaName,
+} from './secret-values/values.ts';
 export { quotedWord, shellWords, writtenWords } from './secret-values/words.ts';
 export type { AttributeSet, DateExpression, Expression, Pair, Role, Rule } from './model/attributes.ts';
 export { dateUnits, valueLengthMax } from './model/attributes.ts';

@@ -1,7 +1,6 @@
 /** The input and the result of the task with which a node prepares itself for a database. Only `settings` may have secrets. */
 import type { DatabaseName, ServerSettings, SettingsReport } from '@systole/cib';
 
-
 /**
  * `probe` and `start` precede that action of the agent. `standby` and `primary` are the roles of a server that the cluster runs on the node.
  * With `client`, it runs none.

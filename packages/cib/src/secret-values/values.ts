@@ -44,13 +44,15 @@ export function maskVariable(word: string, mask: Mask = asHidden): string {
   return value === '' ? word : name + mask(new Secret(value, isSecretName(name.slice(0, -1)), name));
 }
 
-/** Masks the secrets in one `NAME=VALUE` of a database's settings. The rules of a Redis user contain its passwords. */
+/** The rules of a Redis user contain its passwords. */
+export const isSecretSetting = (name: string): boolean => isSecretName(name) || name.startsWith('user.');
+
+/** Masks the secrets in one `NAME=VALUE` of a database's settings. */
 export function maskSetting(word: string, mask: Mask = asHidden): string {
   const [, name, value = ''] = /^([\w.-]+)=(.*)$/s.exec(word) ?? [];
   if (name === undefined) return mask(new Secret(word));
   if (value === '' || /^password_encryption$|password_(?:check|errors|lifetime)/.test(name)) return word;
-  const isSecret = isSecretName(name) || name.startsWith('user.');
-  return `${name}=${isSecret ? mask(new Secret(value, true, name)) : maskScript(value, mask)}`;
+  return `${name}=${isSecretSetting(name) ? mask(new Secret(value, true, name)) : maskScript(value, mask)}`;
 }
 
 /** Most values are plain words, which need no parsing. */

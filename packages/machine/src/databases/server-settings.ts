@@ -2,7 +2,14 @@
  * Gives a server the option `settings`, in a file that only the cluster writes. New settings are tested before they are installed, so a
  * server can always start with that file.
  */
-import { formatServerSettings, maskValue, reveal, type ServerSettings, settingsMetaName } from '@systole/cib';
+import {
+  formatServerSettings,
+  isSecretSetting,
+  secretParameters,
+  type ServerSettings,
+  settingsMetaName,
+  withoutEchoes,
+} from '@systole/cib';
 import { byCodeUnit, SystoleError } from '@systole/kernel';
 import type { Preparation, Prepared } from '@systole/procedures/preparation-task';
 import { settingProblems } from '@systole/services/databases/settings';
@@ -70,20 +77,14 @@ const linesIn = (text = ''): Lines =>
       .map((part) => [part.slice(0, part.indexOf('\n')), part.slice(part.indexOf('\n') + 1).trimEnd()]),
   );
 
-/** A server's error may quote a value. */
-function withoutSecrets(message: string, settings: ServerSettings): string {
-  const secrets: string[] = [];
-  maskValue(settingsMetaName, formatServerSettings(settings), (secret) => {
-    secrets.push(
-      reveal(secret),
-      ...reveal(secret)
-        .split(/[\s'"\\]+/u)
-        .filter((word) => word.length > 3),
-    );
-    return '';
-  });
-  return secrets.reduce((text, secret) => text.replaceAll(secret, '*****'), message);
-}
+/** A server's error may quote a value, or one of its words. */
+const withoutSecrets = (message: string, settings: ServerSettings): string =>
+  withoutEchoes(message, [
+    ...secretParameters({ [settingsMetaName]: formatServerSettings(settings) }),
+    ...Object.entries(settings)
+      .flatMap(([name, value]) => (isSecretSetting(name) ? value.split(/\s+/u) : []))
+      .flatMap((password) => secretParameters({ password })),
+  ]);
 
 async function reload(
   driver: SettingsDriver,

@@ -38,7 +38,6 @@ export function needPrepared({ cib }: Planner, name: string): void {
 function rollOf(planner: Planner, { name, resource, definition }: Database) {
   const { cib, status } = planner;
   needUpgraded(planner);
-  needPrepared(planner, name);
   const primary = primaryOf(status, resource);
   const standbys = membersOf(cib, resource).flatMap(({ node, role }) => (role === 'standby' ? node : []));
   needManagedOn(planner, name, [primary ?? [], standbys].flat());
@@ -95,6 +94,7 @@ export function planDatabaseRestart(planner: Planner, database: Database): Servi
 /** The database must have a primary. */
 export function planSettings(planner: Planner, database: Database, request: ServiceRequest): ServicePlan {
   const [{ cib }, { name }] = [planner, database];
+  needPrepared(planner, name);
   const { input } = rollOf(planner, database);
   const after = { ...cib, configuration: withChangedService(cib.configuration, request, []) };
   admit(planner, after);

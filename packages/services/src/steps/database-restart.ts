@@ -7,7 +7,14 @@ import { Draft } from '@systole/language/draft/draft';
 import { observedRows } from '@systole/pe';
 import { type Failure, isForced } from '@systole/procedures/driven-record';
 import { applying, done, editing, isSettled } from '@systole/procedures/driven-steps';
-import { membersOf, resultsOn, type SettingsTrial, settingsRequestOf, type TrialMemory } from '../preparation.ts';
+import {
+  membersOf,
+  preparedDatabases,
+  resultsOn,
+  type SettingsTrial,
+  settingsRequestOf,
+  type TrialMemory,
+} from '../preparation.ts';
 import { nodesOf, problemsOf } from './copies.ts';
 import { nextRestartMove, type RestartMove, type RunningServer } from './database-restart-order.ts';
 import { atBest, clearingFailures } from './health.ts';
@@ -135,12 +142,15 @@ class DatabaseWatcher {
     const report = membersOf(cib, resource).find((one) => one.node === node)?.report?.settings;
     // The operator has banned the primary from that node.
     const isBanned = node !== target && placementsOf(new Draft(cib.configuration), name, node).length > 0;
+    const answer = node in asked && report?.request === settingsRequestOf(procedure, asked, node) ? report : undefined;
+    // The nodes do not configure a database that was set up by hand.
+    const isPrepared = preparedDatabases(cib.configuration).some((one) => one.resource === resource);
     return {
       node,
       isWorking,
       isTarget: isTarget && !isBanned && !declined.includes(node),
       isAsked: node in asked,
-      report: node in asked && report?.request === settingsRequestOf(procedure, asked, node) ? report : undefined,
+      report: isPrepared ? answer : { pending: [], lowered: [] },
       restarts: restarts[node] ?? 0,
     };
   }

@@ -2,7 +2,7 @@
  * Reads YAML in which every scalar is the text that was written, so that `no`, `03:00` and `1.10` keep their spelling. It also
  * finds the place of a value, for errors.
  */
-import { isSecretName, maskValue } from '@systole/cib';
+import { isSecretSetting, maskValue } from '@systole/cib';
 import { formatBytes } from '@systole/kernel';
 import { LanguageProblem, LanguageProblems } from '@systole/language/text/problem';
 import {
@@ -43,7 +43,7 @@ function causeOf({ code, message }: YAMLError): string {
 
 /** Errors end up in the logs of pipelines. The rest of the line is hidden, because it may not even be valid YAML. */
 function withoutSecrets(line: string): string {
-  const key = [...line.matchAll(/([\w-]+)["']?:\s/g)].find(([, name = '']) => isSecretName(name));
+  const key = [...line.matchAll(/([\w.-]+)["']?:\s/g)].find(([, name = '']) => isSecretSetting(name));
   const kept = key === undefined ? line : `${line.slice(0, key.index + key[0].length)}******`;
   return maskValue('', kept);
 }
