@@ -134,9 +134,9 @@ async function keepsUsers(site: Site): Promise<void> {
   const login = 'REDISCLI_AUTH=Secret-2 redis-cli -e --user app ACL WHOAMI';
   expect(await site.onBoth(login)).toEqual(['app', 'app']);
   await site.onBoth(`${redis} CONFIG REWRITE`);
-  await site.systole('service restart redis');
+  await changes(site);
   expect(await site.onBoth(login)).toEqual(['app', 'app']);
-  const shown = 'configure show; systole export; systole service show redis; systole history events; journalctl';
+  const shown = 'export; systole service show redis; systole history events; journalctl';
   expect((await cluster.trySh('n1', `systole ${shown}`)).stdout).not.toContain('Secret-2');
 }
 
@@ -159,9 +159,8 @@ test(
     for (const site of sites)
       await site.systole(`service add ${site.kind} --database ${site.kind} --data-from n1 ${site.addresses}`);
     await each(async (site) => {
-      await changes(site);
+      await (site.kind === 'redis' ? keepsUsers(site) : changes(site));
       if (site.kind === 'postgresql') await lowersLimit(site);
-      if (site.kind === 'redis') await keepsUsers(site);
     });
     expect(await cluster.sh('n1', 'systole export | systole apply -')).toContain('the cluster matches the file');
 

@@ -32,7 +32,7 @@ test.each([
   [
     'db-pending-restart',
     'shared_buffers server_version',
-    /^note.*n2.*shared_buffers.*package.*resource restart store$/,
+    /^note.*n2.*shared_buffers.*package.*service restart store$/,
   ],
   ['db-kept', '3145728:/data/a b.kept:/wal', /^note.*3 MiB.*on n2: rm -r '\/data\/a b.kept' \/wal$/],
   ['db-archive-failing', '3 WAL files are waiting', /^warning.*failing on n2.*3 WAL files are waiting/],
