@@ -27,10 +27,10 @@ export function startService(draft: Draft, name: string): void {
 }
 
 /** Its addresses are released. A replicated volume keeps running, so that its copies stay in sync. */
-export const stoppedWith = (configuration: Configuration, name: string): readonly string[] => [
-  name,
-  ...serviceNamed(configuration, name).addressTops,
-];
+export function stoppedWith(configuration: Configuration, name: string): readonly string[] {
+  const { addressTops, readAddress } = serviceNamed(configuration, name);
+  return [name, ...addressTops, ...(readAddress === undefined ? [] : [readAddress.id])];
+}
 
 export const stopService = (draft: Draft, name: string): void =>
   setRole(draft, stoppedWith(draft.finish(), name), 'Stopped');

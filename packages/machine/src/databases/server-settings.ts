@@ -123,20 +123,19 @@ export async function applySettings(
     // The file is never replaced before this is stored, so a server that is not known has started with it.
     const loaded = runId === undefined || stored?.runId === runId ? stored : { runId, lines: installed, uncertain: [] };
     if (loaded !== undefined && loaded !== stored) await store.storeLoaded(loaded);
+    driver.tidy?.(Object.keys(installed));
     if ((isChanged && names.length > 0) || testsSettings === true) {
       const [problem] = settingProblems(kind, settings);
       if (problem !== undefined) throw new SystoleError('refused', `the option settings ${problem}`);
       await driver.test({ settings, text, added: names.filter((name) => !(name in installed)) });
     }
     if (isChanged) {
-      driver.tidy?.(Object.keys(installed));
       driver.install(names.length === 0 ? undefined : text);
       changes.push('installed the settings');
     }
-    driver.tidy?.(names);
     if (runId === undefined || loaded === undefined) return { pending: [], lowered: [] };
     const pending = await reload(driver, store, loaded, [settings, wanted]);
-    const lowered = driver.lowered?.() ?? [];
+    const lowered = (request === undefined ? undefined : driver.lowered?.()) ?? [];
     return { pending: pending.filter((name) => !lowered.includes(name.toLowerCase())), lowered };
   } catch (error) {
     const message = withoutSecrets((error as Error).message, settings);

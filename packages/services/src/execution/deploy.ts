@@ -29,7 +29,7 @@ export function* deploy(claim: DrivenClaim, session: Session): Execution<Answer>
   yield* host('needFulfilled', service.ids, before);
   const { status, present } = yield* observe();
   const skipped = status.nodes.filter((one) => (node ?? one.name) === one.name && !restarted.includes(one.name));
-  if (service.isCloned && skipped.length > 0)
+  if (command.verb === 'deploy' && service.isCloned && skipped.length > 0)
     yield* call(
       'remark',
       `${name} was not running on ${skipped.map((one) => one.name).join(', ')}; it will start there with the release that is installed then`,
@@ -53,12 +53,16 @@ function explained(
   const { nodes, activeNode, addresses } = summaryOf(service, report, present.now);
   // The policy engine may have restarted instances that the procedure has not verified yet.
   const started = earlierStarts === undefined ? [] : startedSince(stateOf(cib, present), service, earlierStarts);
+  const [failed, running] =
+    verb === 'deploy'
+      ? ['failed with the new release', 'runs the new release']
+      : ['failed after its restart', 'was restarted'];
   const states = report.nodes.flatMap(({ name: node, state, standby }) => {
     const address = node === activeNode && addresses.length > 0 ? `, and has ${addresses.join(', ')}` : '';
-    if (node === failedNode) return { node, state: 'failed', text: `failed with the new release${address}` };
-    if (restarted.includes(node)) return { node, state: 'restarted', text: `runs the new release${address}` };
+    if (node === failedNode) return { node, state: 'failed', text: `${failed}${address}` };
+    if (restarted.includes(node)) return { node, state: 'restarted', text: `${running}${address}` };
     if (started.includes(node) && nodes.includes(node))
-      return { node, state: 'running', text: `runs the new release, not verified${address}` };
+      return { node, state: 'running', text: `${running}, not verified${address}` };
     if (!service.isCloned && !nodes.includes(node)) return [];
     if (nodes.includes(node))
       return { node, state: 'running', text: `is running${service.isCloned ? ', not restarted' : ''}${address}` };
@@ -71,8 +75,8 @@ function explained(
       ? `It is currently running on ${nodes.join(', ')} with the failed release.`
       : 'Meanwhile, the cluster keeps trying to start it.';
   const advice =
-    failedNode === undefined
-      ? `To ${code === 'refused' ? 'try again' : 'continue'}, run: ${again}`
+    failedNode === undefined || verb !== 'deploy'
+      ? `To ${code === 'refused' || verb !== 'deploy' ? 'try again' : 'continue'}, run: ${again}`
       : `Install a fixed release, or the previous one, on all nodes, and run: ${again}\n` +
         (service.isCloned
           ? 'Do that soon: an instance that restarts for another reason would also load the failed release.'

@@ -75,8 +75,10 @@ const subjectOf: Kinds['subjectOf'] = (kind, input) => {
       const { service } = (input as Required<WithRollout>).rollout;
       return { verb: kind === 'service-publish' ? 'publish' : 'deploy', service };
     }
-    case 'deploy':
-      return { verb: 'deploy', service: (input as ServiceDeploy).endpoints.name };
+    case 'deploy': {
+      const { endpoints, keepsRelease } = input as ServiceDeploy;
+      return { verb: keepsRelease === true ? 'restart' : 'deploy', service: endpoints.name };
+    }
     case 'service-remove':
     case 'service-remove-volume':
       return { verb: 'remove', service: (input as ServiceRemoval).name };
@@ -86,7 +88,7 @@ const subjectOf: Kinds['subjectOf'] = (kind, input) => {
     }
     case databaseRestartKind: {
       const { name, change } = input as DatabaseRestart;
-      return { verb: change === undefined ? 'deploy' : 'set', service: name };
+      return { verb: change === undefined ? 'restart' : 'set', service: name };
     }
     case 'service-database': {
       const { name, creation } = input as DatabaseChange;

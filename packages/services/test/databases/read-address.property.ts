@@ -1,4 +1,5 @@
 /** The read address follows the offers of the nodes, does not flap, and decides nothing else. */
+import { stoppedWith } from '@systole/language/edits/service';
 import { observedRows } from '@systole/pe';
 import { stateOf } from '@systole/procedures/services';
 import * as fc from 'fast-check';
@@ -34,6 +35,11 @@ test('it prefers a standby to the primary, and stays on the one that has it', ()
   expect([after('n3', ''), after('n2', ''), after('n1', '')]).toEqual(
     ['n2', 'n1', 'n1'].map((node) => `${node} Started`),
   );
+});
+
+test('it is stopped with its database', () => {
+  const { configuration } = clusterWith({ 'read-ip': '10.0.0.2' }).cib;
+  expect(stoppedWith(configuration, 'db')).toEqual(['db', 'db-ip', 'db-read-ip']);
 });
 
 test('the servers and the primary are where they would be without it', async () => {

@@ -2,11 +2,13 @@ import { type Cib, nodeFacts } from '@systole/cib';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { inject } from '@systole/pe';
+import { stateOf } from '@systole/procedures/services';
 import { expect, test } from 'vitest';
 import { cluster, fence, names, present } from '../../../status/test/resilience-support.ts';
 import { checkRetirement } from '../../src/planning/missed-release.ts';
 import type { Planner } from '../../src/planning/planner.ts';
 import { withCurrentVersion } from '../../src/steps/current-versions.ts';
+import { kinds } from '../../src/steps/kinds.ts';
 import { planOf } from './support.ts';
 
 const version = 'bbbbbbbbbbbb';
@@ -48,4 +50,13 @@ test.for([
 
 test('once every node has the release, a deploy retires it, and names each service', () => {
   expect(remarksOf(current, ['worker'], [])).toEqual([expect.stringContaining('--run of web, worker is retired')]);
+});
+
+test('a restart needs no node that is offline, and keeps the commands', () => {
+  const { work } = planOf(down, { verb: 'restart', name: 'worker', commandLine: 'service restart worker' });
+  const { kind, input } = work?.type === 'deploy' ? work.claim : expect.unreachable();
+  const [first] = kinds.stepsOf(kind, input, 'n1') ?? [];
+  const round = { cib: down, state: stateOf(down, present) };
+  const decision = first && 'decide' in first ? first.decide(round as never) : undefined;
+  expect(decision).toEqual({ isDone: true, memory: { probed: 'worker' } });
 });
