@@ -9,15 +9,18 @@ import {
   proceduresIn,
   serviceOf,
 } from '@systole/cib';
-import { isDriven, progressOf } from '@systole/procedures/driven-record';
+import { isDriven, type Progress, progressOf } from '@systole/procedures/driven-record';
+import { type RolloutMemory, rolloutsOf } from '../versions/rollouts.ts';
 
 function mayInterrupt(cib: Cib, procedure: Procedure, job: Job, node: string | undefined): boolean {
   if (!isServiceProcedure(procedure)) return !isDriven(procedure) && procedure.node === node;
-  const { awaited } = progressOf(procedure) ?? {};
+  const progress: Progress<RolloutMemory> | undefined = progressOf(procedure);
+  const { awaited, memory = {} } = progress ?? {};
   // That wait may be long, and the other jobs are safe until it is over.
   if (awaited !== undefined) return awaited.resource === job.resource;
   const names = [job.service, ...prerequisitesOf(cib.configuration, job.service).map(({ name }) => name)];
-  return names.includes(serviceOf(procedure) ?? '');
+  const changed = [serviceOf(procedure), ...rolloutsOf(memory).map(({ service }) => service)];
+  return names.some((name) => changed.includes(name));
 }
 
 /** Whether a run must not begin on this node yet. A procedure that has failed or stalled delays none. `now` is in Unix milliseconds. */

@@ -98,7 +98,7 @@ function* planRelease(planner: Planner, command: DeployCommand, release: Release
   if (refusal !== undefined) throw refused(refusal.cause);
   for (const text of warnings) planner.remark(text);
   noteOutages(planner, services);
-  const once = release.once === undefined ? '' : ' --once would run on the first of them that has an instance.';
+  const once = release.once === undefined ? '' : ' --once would run before the first restart.';
   return {
     action: 'changed',
     differences: [],

@@ -1,5 +1,5 @@
 /** One node's turn in a rollout: it installs the version, restarts its instances if they need that, and tests them. */
-import { type CurrentRun, describeCurrentRun, prerequisitesOf, reasonCodes } from '@systole/cib';
+import { type CurrentRun, dataRecordsOf, describeCurrentRun, prerequisitesOf, reasonCodes } from '@systole/cib';
 import { isForced } from '@systole/procedures/driven-record';
 import { done, isSettled } from '@systole/procedures/driven-steps';
 import { runWaitMs } from '@systole/procedures/driven/advance';
@@ -50,7 +50,20 @@ function afterLoss(round: ServiceRound, plan: RolloutPlan, node: string): Servic
 const hasHadTurn = (round: ServiceRound, plan: RolloutPlan, node: string): boolean =>
   plansOf(plan).some((one) => rolloutOf(round, one).loading.includes(node));
 
-/** The order is decided again before each node, because an address may have moved. */
+/** Those on which `--once` may run, until it has begun: the node with the data of a service, or else any with an instance to restart. */
+function nodesForOnce(round: ServiceRound, plan: RolloutPlan, left: readonly string[]): readonly string[] {
+  if (plan.hasOnce !== true || round.memory.once !== undefined) return [];
+  const activeFor = (plans: readonly RolloutPlan[]): readonly string[] =>
+    left.filter((node) => plans.some((one) => copyOn(round, one, node)?.isActive === true));
+  const records = [...dataRecordsOf(round.cib.configuration).values()];
+  const recordOf = (one: RolloutPlan) => records.find(({ service }) => service === one.service);
+  const first = plansOf(plan).find((one) => recordOf(one) ?? partsOf(round, one)?.volume);
+  const withData = first ? [left.filter((node) => node === recordOf(first)?.node), activeFor([first])] : [];
+  const choices = [...withData, activeFor(plansOf(plan))];
+  return choices.find((nodes) => nodes.length > 0) ?? left;
+}
+
+/** The order is decided again before each node, because an address may have moved. No instance restarts before `--once`. */
 function nodesLeft(round: ServiceRound, plan: RolloutPlan): readonly string[] {
   const impactOn = (node: string, one: RolloutPlan): number => {
     const service = partsOf(round, one);
@@ -59,17 +72,10 @@ function nodesLeft(round: ServiceRound, plan: RolloutPlan): readonly string[] {
     return Number(isActive) + Number(isServing) + 2 * Number(isHolder);
   };
   const impact = (node: string): number => plansOf(plan).reduce((sum, one) => sum + impactOn(node, one), 0);
-  return plannedNodes(plan)
-    .filter((node) => isOnline(round, node) && !hasHadTurn(round, plan, node))
-    .toSorted((a, b) => impact(a) - impact(b));
-}
-
-/** The first node that has an instance to restart, because a standby may lack the service's data. */
-function runsOnce(round: ServiceRound, plan: RolloutPlan, node: string): boolean {
-  const hasInstance = (other: string): boolean =>
-    plansOf(plan).some((one) => copyOn(round, one, other)?.isActive === true);
-  const isDue = plan.hasOnce === true && round.memory.once === undefined;
-  return isDue && (hasInstance(node) || !nodesLeft(round, plan).some(hasInstance));
+  const left = plannedNodes(plan).filter((node) => isOnline(round, node) && !hasHadTurn(round, plan, node));
+  const forOnce = nodesForOnce(round, plan, left);
+  const isDeferred = (node: string): boolean => forOnce.length > 0 && !forOnce.includes(node) && impact(node) > 0;
+  return left.toSorted((a, b) => Number(isDeferred(a)) - Number(isDeferred(b)) || impact(a) - impact(b));
 }
 
 export function awaitInstalled(round: ServiceRound, plan: RolloutPlan, node: string): ServiceDecision {
@@ -115,7 +121,7 @@ function install(round: ServiceRound, plan: RolloutPlan, node: string): ServiceD
     const text = `waiting for ${describeCurrentRun(run)}`;
     return round.procedure.step === text ? undefined : { isDone: false, text };
   }
-  const isOnce = runsOnce(round, plan, node);
+  const isOnce = nodesForOnce(round, plan, nodesLeft(round, plan)).includes(node);
   const including = (rollout: Rollout): Rollout => ({
     ...rollout,
     nodes: [...new Set([...rollout.nodes, node])],

@@ -100,6 +100,24 @@ describe('a deploy', () => {
   const delayed = (cib: Cib, afterMs = 0): readonly string[] =>
     jobsOf(cib.configuration).flatMap((job) => (isDelayed(cib, job, 'n1', present.now + afterMs) ? job.name : []));
 
+  test('of several services delays the runs of all of them, and of their companions', () => {
+    const rollout = (name: string) => ({
+      service: name,
+      kind: 'release',
+      version: 'a',
+      planned: [],
+      nodes: [],
+      loading: [],
+    });
+    const waiting = deploying('site');
+    const { awaited: _awaited, ...progress } = progressOf(procedureIn(waiting)) ?? expect.unreachable();
+    const beside = (name: string): readonly string[] => {
+      const memory = { rollout: rollout('site'), otherRollouts: [rollout(name)] };
+      return delayed(withProcedure(waiting, withProgress(procedureIn(waiting), { ...progress, memory })));
+    };
+    expect(['site', 'index', 'wiki'].map(beside)).toEqual([['payroll'], ['payroll', 'index'], ['payroll', 'index']]);
+  });
+
   test('waits for the run of a job that follows its address, and no other run begins until it has ended', () => {
     const waiting = deploying('site');
     expect([procedureIn(waiting).step, hasBegun(waiting)]).toEqual([

@@ -102,6 +102,21 @@ test('--once waits for the node that has the instance, and with it the data', ()
   expect(install(active, standbys)).toMatchObject({ memory: { rollout: { onceOn: active }, once: { node: active } } });
 });
 
+test('--once runs on the node with the data, before an instance of another service restarts elsewhere', () => {
+  const cib = cluster([
+    fence,
+    'primitive wiki systemd:wiki meta data-node=n3',
+    'primitive web systemd:web',
+    'clone webs web',
+  ]);
+  const own = { service: 'wiki', kind: 'release', version, planned } as const;
+  const plan = { ...own, service: 'webs', hasOnce: true, others: [own] } as const;
+  const [, choose, , , install] = withRollout(plan, []);
+  expect(decisionOf(choose, cib)).toHaveProperty('memory.turn', 'n3');
+  expect(decisionOf(install, cib, { memory: { turn: 'n3' } })).toHaveProperty('memory.once.node', 'n3');
+  expect(decisionOf(install, cib, { memory: { turn: 'n1' } })).not.toHaveProperty('memory.once');
+});
+
 test('a deploy retires the commands of every service that shares the release', () => {
   const releases = Object.entries({ wiki: current, worker: current, other: version });
   const cib = cluster([
