@@ -144,6 +144,8 @@ export interface FilesInstallation extends VersionOf {
   readonly isTrial: boolean;
   /** `from` does not describe the disk, so every file is compared. */
   readonly isMixed: boolean;
+  /** As in `NewFiles`. A foreign file is then replaced only if the operator has published that very path. */
+  readonly keepsData: boolean;
 }
 
 export interface ReleaseCommand extends VersionOf {

@@ -21,6 +21,7 @@ import { ServiceSurveyor } from '@systole/machine/survey/service-surveyor';
 import { UnitsInUse } from '@systole/machine/units/units-in-use';
 import { SocketFinder } from '@systole/machine/survey/socket-finder';
 import { TaskRunner } from '@systole/machine/task-runner';
+import { keepsDataOn } from '@systole/services/keeper/kept-data';
 import { type ClusterKey, cryptoSeal } from '@systole/messaging';
 import { allNames, createNode, messagingSetup, restored } from '@systole/node';
 import { driverPath, formatAgentName } from '@systole/ra';
@@ -277,7 +278,14 @@ export async function startNode(
       const from = versionsOf(node.cib.configuration).get(service)?.files;
       return tasks.query({
         name: 'version-rehearse',
-        input: { service, version, from, isTrial: false, isMixed: false },
+        input: {
+          service,
+          version,
+          from,
+          isTrial: false,
+          isMixed: false,
+          keepsData: keepsDataOn(node.cib.configuration, service, self),
+        },
       });
     },
   });

@@ -54,7 +54,10 @@ function driftAdvice({ service, node, drift }: VersionRow, all: readonly Version
     : `the edits on ${listed(edited)} may differ. Merge those that you want to keep on one node, and run this there: ${sh`systole --force service publish ${service}`}`;
 }
 
-function rowFindings(row: VersionRow, all: readonly VersionRow[]): readonly StatusFinding[] {
+const dataAdvice = ({ service, node }: VersionRow): string =>
+  `if ${service} has written these files itself, list only its configuration in --files. To keep your own edits, add their paths to this command on ${node}: ${sh`systole service publish ${service}`}`;
+
+function rowFindings(row: VersionRow, all: readonly VersionRow[], hasData: boolean): readonly StatusFinding[] {
   const { service, node, saved, isChanging, isIncomplete, loss } = row;
   const drift = loss === undefined ? row.drift : undefined;
   const missing = isIncomplete ? `. Some are missing, so ${node} takes over only as a last resort` : '';
@@ -69,7 +72,7 @@ function rowFindings(row: VersionRow, all: readonly VersionRow[]): readonly Stat
         text: printable(
           `the files of ${service} have drifted on ${node}: ${listed([...drift.paths, ...more])}${missing}`,
         ),
-        advice: driftAdvice(row, all),
+        advice: hasData ? dataAdvice(row) : driftAdvice(row, all),
       } as const),
     saved?.reason === 'edited' && !isChanging
       ? ({
@@ -83,8 +86,19 @@ function rowFindings(row: VersionRow, all: readonly VersionRow[]): readonly Stat
   return found.flatMap((one) => (one === undefined ? [] : { ...one, about: { resource: service, node }, cures: [] }));
 }
 
-export const installationFindings = ({ versions = [] }: Pick<StatusReport, 'versions'>): readonly StatusFinding[] =>
-  versions.flatMap((row) => rowFindings(row, versions));
+export function installationFindings({
+  versions = [],
+  services = [],
+}: Pick<StatusReport, 'versions' | 'services'>): readonly StatusFinding[] {
+  const withData = services.filter(({ data }) => data?.storage === 'local' || data?.storage === 'shared');
+  return versions.flatMap((row) =>
+    rowFindings(
+      row,
+      versions,
+      withData.some(({ name }) => name === row.service),
+    ),
+  );
+}
 
 /** `now` is Unix time in milliseconds. */
 export const isExpiring = ({ validFrom, validTo }: PresentedCertificate, now: number): boolean =>

@@ -51,3 +51,10 @@ test('edits on several nodes must be merged before a publish', () => {
   const advice = expect.stringContaining('the edits on n1, n3 may differ. Merge');
   expect(installationFindings({ versions })).toMatchObject([{ advice }, { advice }]);
 });
+
+test("what may be a service's data is never to be discarded with --force", () => {
+  const versions = [{ ...row, drift: { paths: ['/etc/a'], count: 1 } }];
+  const services = [{ name: 'web', data: { storage: 'local' } }] as unknown as NonNullable<StatusReport['services']>;
+  expect(installationFindings({ versions })[0]?.advice).toContain('--force');
+  expect(installationFindings({ versions, services })[0]?.advice).toMatch(/^if web has written these files(?!.*force)/);
+});

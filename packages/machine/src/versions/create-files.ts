@@ -20,8 +20,7 @@ import { ifPresent } from '../survey/local-state.ts';
 import { needArchive, packArchive, type PublishedFiles, readArchive, storeArchive, versionOf } from './archives.ts';
 import { readParents, readTree } from './disk-tree.ts';
 import { lossOf, summaryOf, updatedPaths } from './drift.ts';
-import { packagedRoots } from './packaged-files.ts';
-import { looksLikeDatabase, openForWriting, possiblyWritten } from './program-data.ts';
+import { certbotDirectory, looksLikeDatabase, openForWriting, possiblyWritten } from './program-data.ts';
 import { somePaths } from './some-paths.ts';
 
 /** Systole's own configuration, and the file systems of the kernel. */
@@ -57,7 +56,7 @@ async function needNoData(disk: FileTree, previous: FileTree, changes: Changes, 
       }`,
     );
   const published = paths.filter((path) => isCovered(path, previous.roots));
-  const doubtful = keepsData ? await possiblyWritten(disk, published, read, packagedRoots) : [];
+  const doubtful = keepsData ? possiblyWritten(disk, published, read) : [];
   if (doubtful.length > 0)
     throw new Error(
       `the service stores data, and may have written ${somePaths(doubtful)}. Name the files that you have edited: systole service publish SERVICE PATH …; or, if the program writes them, list only its configuration in --files`,
@@ -115,7 +114,7 @@ async function fromDisk(roots: readonly string[], current: PublishedFiles | unde
   return { ...tree, parents: await readParents(roots), targets: await linkTargets(tree, changes) } satisfies Content;
 }
 
-/** A path that the earlier version did not have keeps its current files. */
+/** A path that the earlier version did not have keeps its current files. So do certificates, because the earlier ones may have expired. */
 async function fromEarlier(
   state: string,
   request: NewFiles,
@@ -124,7 +123,7 @@ async function fromEarlier(
 ): Promise<Content> {
   const files = await needArchive(state, earlier, 'files');
   const tree = nextTree(current, { ...files, roots: current.roots }, sharedPaths(request.read, files.roots));
-  return { ...tree, parents: current.parents };
+  return { ...nextTree(tree, current, [certbotDirectory]), parents: current.parents };
 }
 
 async function fromUpdates(state: string, version: string, digest: string, current: PublishedFiles): Promise<Content> {

@@ -21,7 +21,7 @@ import { needArchive, type PublishedFiles, readArchive, readNote, storeNote } fr
 import { applyChanges, ownerOf, readTree } from './disk-tree.ts';
 import { lossOf } from './drift.ts';
 import { packagingOf } from './packaged-files.ts';
-import { programDataAmong } from './program-data.ts';
+import { isIssuedFile, programDataAmong } from './program-data.ts';
 import { somePaths } from './some-paths.ts';
 
 export const isUnitFile = (path: string): boolean =>
@@ -48,14 +48,24 @@ const treeOf = async (state: string, version: string | undefined): Promise<FileT
 const replacedBy = (changes: readonly FileChange[]): readonly string[] =>
   changes.flatMap(({ path, replaces }) => (replaces === undefined ? [] : path));
 
+/** A directory stays with the files in it. */
+const sparing = (changes: readonly FileChange[], kept: readonly string[]): readonly FileChange[] =>
+  changes.filter(({ path }) => !kept.some((one) => isCovered(one, [path])));
+
 /** @throws Error if the installation could not finish, or would write into a missing mount or over a program's data. */
-async function planned(state: string, { version, from, isMixed }: FilesInstallation) {
+async function planned(state: string, { version, from, isTrial, isMixed, keepsData }: FilesInstallation) {
   const [previous, files] = [await treeOf(state, from), await needArchive(state, version, 'files')];
   const disk = await readTree(files.roots);
   const replacesEdits = files.replacesEdits || isMixed;
   const loss = replacesEdits ? undefined : await lossOf(previous, disk, (path) => files.entries[path] === undefined);
   if (loss !== undefined) throw new Error(loss);
-  const changes = planInstall(disk, previous, files, replacesEdits);
+  const all = planInstall(disk, previous, files, replacesEdits);
+  // The operator decides about the first version of a path only for the nodes that are online.
+  const isNamed = ({ path }: FileChange): boolean =>
+    isCovered(path, previous.roots) ? !isSameEntry(previous.entries[path], files.entries[path]) : isTrial;
+  const unnamed = keepsData ? all.filter((one) => !isNamed(one)) : [];
+  const ownDirectories = unnamed.filter(({ path, entry }) => !entry && disk.entries[path]?.type === 'directory');
+  const changes = sparing(all, replacedBy([...(await foreignFiles(state, files, disk, unnamed)), ...ownDirectories]));
   for (const { path, entry } of changes) if (entry !== undefined) await ownerOf(path, entry);
   const data = await programDataAmong(disk, replacedBy(changes));
   if (data.length > 0)
@@ -169,7 +179,7 @@ export async function installFiles(state: string, installation: FilesInstallatio
   );
 }
 
-/** Undefined if the installation had not begun. What a program has written since then stays. */
+/** Undefined if the installation had not begun. What a program has written since then stays, and so do new keys and certificates. */
 export async function undoFiles(state: string, subject: VersionOf): Promise<FilesOutcome | undefined> {
   const snapshot = await readNote<Snapshot>(state, subject.version, 'before');
   if (snapshot === undefined) return undefined;
@@ -177,7 +187,8 @@ export async function undoFiles(state: string, subject: VersionOf): Promise<File
   const [files, disk] = [await needArchive(state, subject.version, 'files'), await readTree(before.roots)];
   const all = planInstall(disk, files, before, false);
   const data = await programDataAmong(disk, replacedBy(all));
-  const changes = all.filter(({ path }) => !data.some((one) => isCovered(one, [path])));
+  const issued = all.flatMap(({ path, entry }) => (entry === undefined && isIssuedFile(path) ? path : []));
+  const changes = sparing(all, [...data, ...issued]);
   const lost = changes.flatMap(({ path, replaces }) => (replaces !== undefined || edits.includes(path) ? path : []));
   const copies = await saveCopies(state, subject, disk, lost, 'rejected');
   await applyChanges(subject.service, changes, before.roots);

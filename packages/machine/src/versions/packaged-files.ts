@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readFile, realpath, stat } from 'node:fs/promises';
 import process from 'node:process';
-import { type FileTree, isCovered, treeLimits } from '@systole/services/versions/file-tree';
+import { type FileTree, treeLimits } from '@systole/services/versions/file-tree';
 import { ifPresent } from '../survey/local-state.ts';
 import { packageToolOutput } from '../survey/package-files.ts';
 import { type RunFailure, runFile } from '../system/run-file.ts';
@@ -67,11 +67,4 @@ export async function packagingOf(disk: FileTree, paths: readonly string[]): Pro
       if (withoutUsr(path) === withoutUsr(packaged)) found.set(path, 'installed');
       else found.getOrInsert(path, 'copied');
   return found;
-}
-
-/** The roots that contain a file as its package has installed it. */
-export async function packagedRoots(disk: FileTree, roots: readonly string[]): Promise<readonly string[]> {
-  const paths = Object.keys(disk.entries).filter((path) => isCovered(path, roots));
-  const installed = [...(await packagingOf(disk, paths))].flatMap(([path, how]) => (how === 'installed' ? path : []));
-  return roots.filter((root) => installed.some((path) => isCovered(path, [root])));
 }

@@ -39,25 +39,21 @@ export function looksLikeDatabase({ entries }: FileTree, path: string): boolean 
   return type === 'file' && ((isNamedSo && !isConfiguration(path)) || content.startsWith(sqliteHeader));
 }
 
-/** certbot is often installed without a package, and the job that renews a certificate publishes all of this. */
-const certbotDirectory = '/etc/letsencrypt';
+/** certbot writes these files, and the job that renews a certificate publishes all of them. */
+export const certbotDirectory = '/etc/letsencrypt';
 
-/**
- * The changed paths that a service with data may have written itself, because the command does not name them. A whole directory counts
- * only if a package keeps its configuration there, in /etc.
- */
-export async function possiblyWritten(
+/** A key and its certificate. certbot points its links at the newest ones again when it next runs. */
+export const isIssuedFile = (path: string): boolean => path.includes('/letsencrypt/archive/');
+
+/** The changed paths that a service with data may have written itself, because the command does not name them. A listed directory names none. */
+export function possiblyWritten(
   disk: FileTree,
   changed: readonly string[],
   read: readonly string[],
-  packagedRoots: (disk: FileTree, roots: readonly string[]) => Promise<readonly string[]>,
-): Promise<readonly string[]> {
+): readonly string[] {
   const isWhole = (path: string): boolean => disk.roots.includes(path) && disk.entries[path]?.type === 'directory';
   const named = [...read.filter((path) => !isWhole(path)), certbotDirectory];
-  const unnamed = changed.filter((path) => !isCovered(path, named));
-  const roots = disk.roots.filter((root) => isConfiguration(root) && unnamed.some((path) => isCovered(path, [root])));
-  const packaged = await packagedRoots(disk, roots);
-  return unnamed.filter((path) => !isCovered(path, packaged));
+  return changed.filter((path) => !isCovered(path, named));
 }
 
 export const programDataAmong = async (disk: FileTree, paths: readonly string[]): Promise<readonly string[]> => [

@@ -26,6 +26,7 @@ export async function machine() {
     from,
     isTrial: true,
     isMixed: false,
+    keepsData: false,
   });
   await sh(
     'mkdir -p etc/app/keys outside; echo 1 >etc/app/conf; echo k >etc/app/keys/1; chmod 600 etc/app/keys/1; chmod 710 etc/app/keys etc; ln -s keys/1 etc/app/key',

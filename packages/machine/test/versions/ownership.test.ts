@@ -3,12 +3,10 @@ import { open } from 'node:fs/promises';
 import { keptVersionsMax } from '@systole/services/versions/file-tree';
 import { expect, test } from 'vitest';
 import { needs, skipIf } from '../../../../test/support/needs.ts';
-import { packArchive, storeArchive, versionOf } from '../../src/versions/archives.ts';
-import { keptVersions } from '../../src/versions/create-files.ts';
-import { readTree } from '../../src/versions/disk-tree.ts';
+import { needArchive, packArchive, storeArchive, versionOf } from '../../src/versions/archives.ts';
+import { createFiles, keptVersions } from '../../src/versions/create-files.ts';
 import { findDrift } from '../../src/versions/drift.ts';
 import { installFiles, rehearseFiles, undoFiles } from '../../src/versions/file-tasks.ts';
-import { packagedRoots } from '../../src/versions/packaged-files.ts';
 import { possiblyWritten } from '../../src/versions/program-data.ts';
 import { runRelease } from '../../src/versions/release-tasks.ts';
 import { machine } from './machine.ts';
@@ -163,29 +161,60 @@ test('what a deploy has changed is no drift, and is adopted without the edits be
   await expect(own.publish(first.version, { read: [], adopts })).rejects.toThrow('changed again');
 });
 
-const packaged = (_: unknown, roots: readonly string[]) =>
-  Promise.resolve(roots.filter((one) => one.endsWith('packaged')));
-
 test.for([
-  ['/etc/wiki', true],
-  ['/etc/packaged', false],
+  ['/etc/nginx', true],
   ['/etc/letsencrypt', false],
-  ['/srv/packaged', true],
-] as const)('an unnamed change in %s may be data: %s', async ([root, may]) => {
+  ['/srv/wiki', true],
+] as const)('an unnamed change in %s may be data: %s', ([root, may]) => {
   const directory = { type: 'directory', mode: 0o755, user: 'root', group: 'root', content: '' } as const;
   const disk = { roots: [root], entries: { [root]: directory } };
   const changed = [`${root}/notes`];
-  expect(await possiblyWritten(disk, changed, [root], packaged)).toEqual(may ? changed : []);
-  expect(await possiblyWritten(disk, changed, changed, packaged)).toEqual([]);
+  expect(possiblyWritten(disk, changed, [root])).toEqual(may ? changed : []);
+  expect(possiblyWritten(disk, changed, changed)).toEqual([]);
 });
 
-test(
-  "only a directory in which a package has installed a file is that package's",
-  skipIf(needs('dpkg-query', '/var/lib/dpkg/status', '/usr/share/common-licenses').unmet),
-  async () => {
+test.for(['a new node', 'a node that has missed a forced publish', 'a forced publish'])(
+  '%s replaces only the named files of a service with data',
+  async (which) => {
     await using own = await machine();
-    await own.sh('cp /usr/share/common-licenses/BSD etc/app/copy');
-    const roots = [own.root, '/usr/share/common-licenses'];
-    expect(await packagedRoots(await readTree(roots), roots)).toEqual(['/usr/share/common-licenses']);
+    await own.sh(': >etc/app/notes');
+    const first = await own.publish();
+    await own.sh('echo 2 >etc/app/conf');
+    const second = await own.publish(first.version, { replacesEdits: true });
+    await own.sh('cd etc/app; echo 1 >conf; echo note >notes; mkdir empty uploads; echo a >uploads/a; rm keys/1');
+    const installation = own.installation(second.version, which === 'a new node' ? undefined : first.version);
+    await installFiles(own.state, { ...installation, isTrial: which === 'a forced publish', keepsData: true });
+    expect(await own.sh('cd etc/app; cat conf notes uploads/a keys/1; ls empty')).toBe('2\nnote\na\nk');
   },
 );
+
+test('a rollback keeps the current certificates', async () => {
+  await using own = await machine();
+  const owner = { mode: 0o700, user: 'root', group: 'root' };
+  const paths = ['/etc/letsencrypt', '/etc/nginx.conf'];
+  const stored = async (text: string): Promise<string> => {
+    const file = { type: 'file', content: btoa(text), ...owner } as const;
+    const directory = { type: 'directory', content: '', ...owner } as const;
+    const entries = { '/etc/letsencrypt': directory, [`/etc/letsencrypt/${text}`]: file, '/etc/nginx.conf': file };
+    const bytes = packArchive({ files: { roots: paths, entries, parents: {}, replacesEdits: false } });
+    await storeArchive(own.state, bytes);
+    return versionOf(bytes);
+  };
+  const [restores, current] = [await stored('old'), await stored('new')];
+  const request = { paths, read: paths, current, restores, origin: {}, keepsData: false };
+  const { version, changes } = await createFiles(own.state, request);
+  expect(changes).toEqual([{ path: '/etc/nginx.conf', change: 'changed' }]);
+  expect((await needArchive(own.state, version, 'files')).entries).toHaveProperty(['/etc/letsencrypt/new']);
+});
+
+test('a failed publish restores the link to a key, and keeps the new key', async () => {
+  await using own = await machine();
+  const first = await own.publish();
+  await own.sh(
+    'cd etc/app; mkdir -p letsencrypt/archive; echo new >letsencrypt/archive/2; ln -sf letsencrypt/archive/2 key',
+  );
+  const { version } = await own.publish(first.version);
+  await installFiles(own.state, own.installation(version, first.version));
+  await undoFiles(own.state, { service: 'app', version });
+  expect(await own.sh('cat etc/app/key etc/app/letsencrypt/archive/2')).toBe('k\nnew');
+});

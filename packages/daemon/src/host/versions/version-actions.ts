@@ -7,6 +7,7 @@ import { inspectionMs, systemctlOutput } from '@systole/machine/system/systemctl
 import type { TaskRunner } from '@systole/machine/task-runner';
 import { type FilesOutcome, isUnitFile } from '@systole/machine/versions/file-tasks';
 import type { ReleaseCommand } from '@systole/procedures/task';
+import { keepsDataOn } from '@systole/services/keeper/kept-data';
 import { withLocalRestart } from '@systole/services/keeper/local-instance';
 import type { Work } from '@systole/services/keeper/node-keeper';
 import type { ActionResult } from '@systole/services/keeper/version-keeper';
@@ -36,6 +37,7 @@ export async function perform(parts: ActionParts, work: Work, files: readonly st
   const { node, tasks, transfer } = parts;
   const service = servicesOfConfiguration(node.cib.configuration).find((one) => one.name === name);
   const needsProof = action.type === 'install' && action.isTrial;
+  const keepsData = keepsDataOn(node.cib.configuration, name, node.self);
   const subject = { service: name, version: action.version };
   const command = async (step: ReleaseCommand['step']): Promise<ActionResult> => {
     const input = { ...subject, step, files, passed: work.passed, healthCheck: parts.healthCheck };
@@ -54,13 +56,13 @@ export async function perform(parts: ActionParts, work: Work, files: readonly st
     case 'rehearse':
       await tasks.query({
         name: 'version-rehearse',
-        input: { ...subject, from: action.from, isTrial: true, isMixed: false },
+        input: { ...subject, from: action.from, isTrial: true, isMixed: false, keepsData },
       });
       return {};
     case 'install':
       if (kind === 'release') return work.isRedundant ? { loadsBy: 'restart' } : await command('run');
       return await loading(
-        await tasks.query({ name: 'version-install', input: { ...action, service: name } }, noTimeout),
+        await tasks.query({ name: 'version-install', input: { ...action, service: name, keepsData } }, noTimeout),
       );
     case 'undo':
       if (kind === 'release') return await command('undo');

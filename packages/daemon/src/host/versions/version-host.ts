@@ -9,6 +9,7 @@ import { ignoreCodes, printable } from '@systole/kernel';
 import { replaceFile } from '@systole/linux/system/replace-file';
 import { archiveDirectory } from '@systole/machine/versions/archives';
 import { changeStamp } from '@systole/machine/versions/change-stamp';
+import { sharesData } from '@systole/services/keeper/kept-data';
 import { type InstalledVersions, NodeKeeper, type View, type Work } from '@systole/services/keeper/node-keeper';
 import { type ActionResult, changesMachine } from '@systole/services/keeper/version-keeper';
 import { rolloutsIn } from '@systole/services/versions/rollouts';
@@ -163,7 +164,11 @@ export class VersionHost {
 
   #act(work: Work): Promise<ActionResult> {
     const { kind, action } = work;
-    const files = this.#keeper.filesAtRest(this.#parts.node.cib, work).map(({ version }) => version);
+    const { cib } = this.#parts.node;
+    // What another node's instance writes to shared data would count as a change by the deploy.
+    const files = this.#keeper
+      .filesAtRest(cib, work)
+      .flatMap(({ service, version }) => (sharesData(cib.configuration, service) ? [] : version));
     const act = (): Promise<ActionResult> => perform(this.#parts, work, files);
     if (kind !== 'files' || !(action.type === 'undo' || (action.type === 'install' && action.isTrial))) return act();
     const writing = this.#writing.then(act);

@@ -1,13 +1,14 @@
 /** Creates versions on this node: for a command, and from the changes that a deploy or an upgrade has made on all nodes. */
 import { randomUUID } from 'node:crypto';
 import type { FilesToPublish, KeptVersion, NewVersion, NewVersionRequest } from '@systole/api';
-import { dataNodeOf, diff, versionsOf } from '@systole/cib';
+import { diff, versionsOf } from '@systole/cib';
 import { clusterAuthor, sharesRollouts } from '@systole/crm';
 import { indented, listed, SystoleError } from '@systole/kernel';
 import { deleteArchive, packArchive, storeArchive, versionOf } from '@systole/machine/versions/archives';
 import type { NewFiles } from '@systole/procedures/task';
 import { definitionOf } from '@systole/services/definition/stored';
 import { type Adoption, adoptionsDue } from '@systole/services/keeper/adoption';
+import { keepsDataOn } from '@systole/services/keeper/kept-data';
 import type { View } from '@systole/services/keeper/node-keeper';
 import { planRollout } from '@systole/services/keeper/plan-rollout';
 import { serviceNamed } from '@systole/services/parts';
@@ -115,9 +116,7 @@ export class VersionMaker {
       ...request,
       current,
       origin: { node: node.self, createdAt: Math.round(wall()) },
-      keepsData:
-        dataNodeOf(configuration, name) === node.self ||
-        (current !== undefined && definitionOf(configuration, name)['shared-data'] === true),
+      keepsData: keepsDataOn(configuration, name, node.self),
     };
     return await tasks.query<NewVersion>({ name: 'version-create', input }, createTimeoutMs).catch((error: unknown) => {
       throw new SystoleError('refused', `on ${node.self}, ${(error as Error).message}`);
