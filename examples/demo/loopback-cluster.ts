@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { consoleFiles } from '@systole/api';
+import { sh } from '@systole/kernel';
 import { type LogLine, type NodeStatus, readStatus } from '../../test/lab/cluster.ts';
 import { run, until } from '../../test/lab/command.ts';
 import { PowerSwitch } from '../../test/lab/power-switch.ts';
@@ -124,7 +125,6 @@ export class LoopbackCluster {
         key: join(this.#directory, 'key'),
         links: [this.network.linkOf(node)],
         api: { socket: join(own, 'systole.sock') },
-        agents: [join(import.meta.dirname, 'resource.d')],
         environment_file: join(own, 'environment'),
         ...(isSandbox ? { timing: { profile: 'wan' } } : {}),
         ...(hasConsole ? { console: { listen, may: 'configure' } } : {}),
@@ -184,6 +184,11 @@ export class LoopbackCluster {
 
   configurationFile(node: string): string {
     return join(this.#directory, node, 'systole.yaml');
+  }
+
+  /** The shell that belongs to these daemons, for another terminal. */
+  shellCommand(node: string): string {
+    return sh`${join(this.#options.programs, 'systole')} --config ${this.configurationFile(node)}`;
   }
 
   /** Runs the shell against a node. @throws Error if the command fails. */

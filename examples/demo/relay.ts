@@ -25,6 +25,10 @@ export class Relay {
     return `127.0.${this.#network}.${this.#nodes.indexOf(node) + 1}`;
   }
 
+  get serviceAddress(): string {
+    return `127.0.${this.#network}.100`;
+  }
+
   /** The link in a node's configuration file. */
   linkOf(node: string): object {
     const peers = this.#nodes.filter((peer) => peer !== node).map((peer) => `${this.addressOf(peer)}:${relayPort}`);

@@ -4,12 +4,15 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { styleText } from 'node:util';
 import type { ConsoleLink } from '@systole/api';
+import { sh } from '@systole/kernel';
 import { until } from '../../test/lab/command.ts';
 import { LoopbackCluster, nodes } from './loopback-cluster.ts';
 import { Narrator } from './narrator.ts';
 import { choosePrograms } from './programs.ts';
 
-const help = `Type any systole command, such as "systole status" or "systole resource move web n1", or one of these:
+const shopPort = 15_480;
+
+const help = `Type any systole command, such as "systole status" or "systole service move web n1", or one of these:
     off NODE     cut the power of n1, n2 or n3
     on NODE      power a node on, also after it was fenced
     split NODE   disconnect a node from the network
@@ -61,9 +64,11 @@ class Sandbox {
 
   async run(): Promise<void> {
     await this.#cluster.start(await readFile(join(import.meta.dirname, 'shop.crm'), 'utf8'));
-    await this.#cluster.nodeOf('www');
+    await this.#cluster.nodeOf('db-ip');
+    const url = await this.#addShop();
     await this.#printLink();
-    this.#narrator.print(`In another terminal: npx systole --config ${this.#cluster.configurationFile('n1')}\n`);
+    this.#narrator.print(`The service "web" responds at ${url}, on whichever node it runs.`);
+    this.#narrator.print(`In another terminal: ${this.#cluster.shellCommand('n1')} status\n`);
     this.#narrator.print(help);
     for await (const line of process.stdin.isTTY ? this.#typedLines() : createInterface({ input: process.stdin })) {
       if (['quit', 'exit'].includes(line.trim())) return;
@@ -72,6 +77,16 @@ class Sandbox {
     }
     // Without a terminal, the cluster keeps running until a signal arrives.
     await new Promise(() => undefined);
+  }
+
+  /** The nodes share the loopback interface, so an address on it follows the service without a floating IP address. */
+  async #addShop(): Promise<string> {
+    const host = this.#cluster.network.serviceAddress;
+    const url = `http://${host}:${shopPort}/`;
+    const command = sh`${process.execPath} ${join(import.meta.dirname, 'shop.ts')} ${host} ${String(shopPort)}`;
+    const options = ['--command', command, '--check', url, '--no-data', '--needs', 'database'];
+    await this.#cluster.systole('n1', 'service', 'add', 'web', ...options);
+    return url;
   }
 
   /** Releases the terminal after each line, so that a command can ask questions or open an editor. */
@@ -120,7 +135,7 @@ class Sandbox {
       case 'heal':
         return cluster.network.isolated.clear();
       case 'break':
-        return writeFile(mistakeOn(await cluster.nodeOf('www')), '');
+        return writeFile(mistakeOn(await cluster.nodeOf('web-server')), '');
       case 'fix':
         return Promise.all(nodes.map((name) => rm(mistakeOn(name), { force: true })));
       case 'use':

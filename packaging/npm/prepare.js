@@ -25,4 +25,5 @@ if (!existsSync(join(root, 'node_modules', '.bin', 'rolldown'))) {
   // --ignore-scripts prevents this script from running itself.
   npm('install', '--no-save', '--no-audit', '--no-fund', '--loglevel=error', '--ignore-scripts');
 }
-npm('run', 'build', '--silent');
+// `npx systole` in a checkout also runs this script. A build would delete the files of programs that are running from dist/.
+if (process.env.npm_command !== 'exec' || !existsSync(join(root, 'dist', 'bin'))) npm('run', 'build', '--silent');

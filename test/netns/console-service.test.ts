@@ -150,13 +150,13 @@ describe('the page of a service', skipIf(notHere, needs('chromium', 'openssl').u
       await open('n1');
       await user.follow('Add a service');
       for (const [field, text] of Object.entries({
-        name: 'shop',
-        units: 'shop',
-        ip: address,
-        check: 'http://localhost:8080/',
+        Name: 'shop',
+        'systemd units': 'shop',
+        'Floating IP addresses': address,
+        'Health check': 'http://localhost:8080/',
       }))
         await user.type(field, text);
-      await page.getByLabel('no-data', { exact: true }).selectOption('yes');
+      await page.getByLabel('Where its data is').selectOption('no-data');
       await user.preview('Preview changes');
       await user.apply();
       await user.close();

@@ -55,7 +55,7 @@ describe.for(ways)('the console, by %s', { ...skipIf(unmet, notHere), timeout: 4
   beforeEach(async () => {
     cluster = await openCluster(configuration, {
       prepare: withConsoleUser + withCarol,
-      agents: [join(repository, 'examples/demo/resource.d')],
+      agents: [join(repository, 'test/netns/agents')],
       settings: { api: { socket: '/run/systole/systole.sock', group: 'carol' } },
     });
     const { lab } = cluster;
@@ -375,13 +375,13 @@ test(
     await page.goto(await consoleLink(lab, 'n1'));
     const root = new Visitor(page, 'touch');
     await root.follow('Add a service');
-    await root.type('name', 'shop');
-    await root.type('commands', 'sleep 901');
-    await root.type('env', 'KEY=Zebra');
+    await root.type('Name', 'shop');
+    await root.type('Commands', 'sleep 901');
+    await root.type('Environment variables', 'KEY=Zebra');
     await root.press('Preview changes');
     await root.sees(/specify where it keeps its data/);
     await root.close();
-    await page.getByLabel('no-data', { exact: true }).selectOption('yes');
+    await page.getByLabel('Where its data is').selectOption('no-data');
     expect.soft(await root.barriers('service-form')).toEqual([]);
     await root.preview('Preview changes');
     await root.sees("systole service add shop --command 'sleep 901' --no-data --env 'KEY=******'");
@@ -390,8 +390,8 @@ test(
     await root.close();
 
     await root.follow('Change options');
-    expect(await page.getByLabel('env', { exact: true }).inputValue()).toBe('KEY=******');
-    await root.type('check', 'true');
+    expect(await page.getByLabel('Environment variables', { exact: true }).inputValue()).toBe('KEY=******');
+    await root.type('Health check', 'true');
     await lab.systole('n1', 'service', 'set', 'shop', '--start-timeout', '2min');
     await root.sees('Someone else has changed this');
     await root.preview('Preview changes');
@@ -403,7 +403,7 @@ test(
 
     const file = await lab.file('shop.conf', 'one\n');
     await root.follow('Change options');
-    await root.type('files', file);
+    await root.type('Files to publish', file);
     await root.preview('Preview changes');
     await root.apply();
     await root.close();
@@ -442,7 +442,7 @@ test(
     await root.goTo('shop');
     await root.follow('Change options');
     await lab.systole('n1', 'console', 'enable', '--may', 'operate');
-    await root.type('check', 'false');
+    await root.type('Health check', 'false');
     await root.press('Preview changes');
     await root.sees(/Configuration changes are disabled/);
   },

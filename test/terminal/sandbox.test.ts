@@ -30,7 +30,14 @@ function startSandbox() {
 
 test('the sandbox fences a node that is split off, and takes it back', { timeout: 400_000 }, async () => {
   const { type, exited } = startSandbox();
-  expect(await type('', /stop the cluster and delete it/u)).not.toMatch(/quorum lost/u);
+  const greeting = await type('', /stop the cluster and delete it/u);
+  expect(greeting).not.toMatch(/quorum lost/u);
+  const [, url = ''] = /responds at (\S+),/u.exec(greeting) ?? [];
+  expect(await (await fetch(url)).text()).toMatch(/^The shop is served by n\d/u);
+  const [, suggested = ''] = /In another terminal: (.*)/u.exec(greeting) ?? [];
+  const { stdout } = spawnSync('sh', ['-c', suggested], { encoding: 'utf8' });
+  expect(stdout).toMatch(/Cluster demo, with quorum/u);
+  expect(stdout).not.toMatch(/^(?:DOWN|ERROR|WARN)/mu);
   await type('split n4', /usage: split n1\|n2\|n3/u);
   await type('split n2', /n2 was fenced/u);
   await type('heal\non n2', /n2 is a member/u);
@@ -61,22 +68,22 @@ test(
     const copies = (): number => Number(spawnSync('pgrep', ['--count', '--full', '--exact', command]).stdout);
 
     await user.follow('Add a service');
-    await user.type('name', 'worker');
-    await user.type('commands', `echo ready; exec ${command}`);
-    await page.getByLabel('no-data', { exact: true }).selectOption('yes');
+    await user.type('Name', 'worker');
+    await user.type('Commands', `echo ready; exec ${command}`);
+    await page.getByLabel('Where its data is').selectOption('no-data');
     await apply('Preview changes');
     await user.press('Show logs');
     await user.sees(/^ready$/u);
 
     await user.follow('Change options');
-    await user.type('check', 'true');
+    await user.type('Health check', 'true');
     await apply('Preview changes');
     await user.sees('service set worker --check true');
     await user.follow('Deploy');
-    await user.type('run', 'exit 3');
+    await user.type('Install command', 'exit 3');
     await user.press('Preview deploy');
-    await user.sees('A release requires both run and undo.');
-    await user.type('undo', 'true');
+    await user.sees('A release requires both an install and an undo command.');
+    await user.type('Undo command', 'true');
     await user.preview('Preview deploy');
     await user.sees("systole service deploy worker --run 'exit 3' --undo true");
     expect(await user.barriers('deploy')).toEqual([]);
@@ -85,16 +92,17 @@ test(
     await user.close();
     await user.goTo('worker');
     await user.follow('Redeploy');
-    await user.type('run', 'true');
-    await user.type('undo', 'true');
+    await user.type('Install command', 'true');
+    await user.type('Undo command', 'true');
     await apply('Preview deploy');
     await user.sees('service deploy worker --run');
 
     await user.navigate('Services');
     await user.follow('Add a service');
-    await user.type('name', 'report');
-    await user.type('commands', 'echo written');
-    await user.type('schedule', 'yearly');
+    await user.type('Name', 'report');
+    await page.getByLabel('Kind of service').selectOption('job');
+    await user.type('Commands', 'echo written');
+    await user.type('When it runs', 'yearly');
     await apply('Preview changes');
     await user.sees('It has not run yet.');
     await apply('Run now: report');

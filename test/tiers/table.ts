@@ -31,6 +31,7 @@ export const testFiles: Readonly<Record<string, Row>> = {
   'packages/compat/test/helpers.test.ts': { tier: 'ci' },
   'packages/compat/test/mark-failed.test.ts': { tier: 'ci' },
   'packages/compat/test/options.test.ts': { tier: 'ci' },
+  'packages/console/test/form-pages.test.ts': { tier: 'gate' },
   'packages/console/test/history-pages.test.ts': { tier: 'ci' },
   'packages/console/test/page.test.ts': { tier: 'gate' },
   'packages/daemon/test/host/alert-sender/alert-sender.test.ts': { tier: 'ci' },

@@ -5,7 +5,7 @@ import { newProcedure } from '@systole/procedures/driven-record';
 import { expect, test } from 'vitest';
 import { OperatedCluster } from './operated-cluster.ts';
 
-const command = 'service set web --env PORT=******';
+const command = 'service set web --env KEY=******';
 
 /** Commits a new rack for n1, as a step of the run `runId` if there is one. */
 function commit(

@@ -14,6 +14,8 @@ const draftLinesMax = 500;
 
 const edited = { base: Type.Optional(epoch), overwrites: Type.Optional(Type.Literal(true)) };
 
+const forced = { isForced: Type.Optional(Type.Literal(true)) };
+
 const draft = Type.Union([
   strictObject({
     lines: Type.Array(Type.String({ maxLength: 65_536 }), { minItems: 1, maxItems: draftLinesMax }),
@@ -27,15 +29,16 @@ const draft = Type.Union([
   strictObject({ act: Type.Literal('confirmDown'), node: name }),
   strictObject({ whatIf: strictObject({ nodesFailed: names, nodesDown: names, nodesUp: names }) }),
   strictObject({ act: Type.Literal('forgetFencing'), node: name }),
-  strictObject({ act: Type.Literal('deploy'), service: name, release: Type.Optional(releaseSchema) }),
+  strictObject({ act: Type.Literal('deploy'), service: name, release: Type.Optional(releaseSchema), ...forced }),
   strictObject({ revert: epoch }),
   strictObject({
     act: Type.Literal('define'),
     service: name,
     definition: Type.Object({}),
+    ...forced,
     ...edited,
   }),
-  strictObject({ act: literals('remove', 'publish', 'run'), service: name }),
+  strictObject({ act: literals('remove', 'publish', 'run'), service: name, ...forced }),
 ]);
 
 export const consoleSchemas = {

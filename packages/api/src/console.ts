@@ -61,15 +61,25 @@ export const consoleRoutes = {
 /** A row of the table of options, as far as the form uses it. */
 export interface OptionField {
   readonly key: string;
+  /** Its name in the shell, without hyphens. */
+  readonly flag?: string;
   readonly kind: string;
+  readonly label: string;
+  readonly section?: FormSection;
   readonly help: string;
-  /** The placeholder. */
-  readonly value?: string;
+  readonly example?: string;
   readonly isList?: true;
   readonly choices?: readonly string[];
   /** It applies only with one of these options. */
   readonly requires?: readonly string[];
+  readonly contradicts?: readonly string[];
+  /** The database servers to which it may apply. */
+  readonly databases?: readonly string[];
 }
+
+export const formSections = ['Program', 'Database', 'Schedule', 'Clients', 'Data', 'Dependencies', 'Advanced'] as const;
+
+export type FormSection = (typeof formSections)[number];
 
 export interface ServiceForm {
   readonly options: readonly OptionField[];
@@ -200,8 +210,10 @@ const replaced = <Row>(
 
 // --- plans and actions ---
 
-/** An action that runs a `service` command of the shell. */
-export type ServiceDraft =
+/** An action that runs a `service` command of the shell. `isForced` is its `--force`. */
+export type ServiceDraft = ServiceAction & { readonly isForced?: true };
+
+type ServiceAction =
   /** Without `release`, it restarts the service with the installed one. */
   | { readonly act: 'deploy'; readonly service: string; readonly release?: Release }
   /** Adds a service or, with `base`, merges what the user has changed in its definition of that epoch into the current one. */

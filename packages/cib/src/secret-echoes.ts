@@ -7,7 +7,7 @@ import type { Configuration } from './model/configuration.ts';
 import { escapeXml } from './xml/writer.ts';
 import { hidden, type Mask, reveal, Secret } from './secret-values/secret.ts';
 import { maskCib, maskSecrets } from './secrets/structure.ts';
-import { isSecretName, maskValue, secretNamePattern as secretName } from './secret-values/values.ts';
+import { isPlainSetting, isSecretName, maskValue, secretNamePattern as secretName } from './secret-values/values.ts';
 
 /** Values that explain a failure, and cannot be secrets: short words, numbers, addresses, paths, and common settings. */
 const harmlessValue =
@@ -70,7 +70,7 @@ export const secretParameters = (
 /** The same for the variables of an environment file. A value that is part of the `service`'s name is no secret. */
 export const secretVariables = (variables: Readonly<Record<string, string>>, service: string): readonly Secret[] =>
   Object.entries(variables).flatMap(([name, value]) =>
-    !isSecretName(name) && service.includes(value)
+    isPlainSetting(name, value) || (!isSecretName(name) && service.includes(value))
       ? []
       : [...new Set(partsOf(new Secret(value, isSecretName(name))))].map((text) => new Secret(text)),
   );

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { commandWithKeptSecrets } from '../src/secrets/kept.ts';
 import { inspect } from 'node:util';
 import {
   applyChange,
@@ -39,7 +40,10 @@ test.each([
   ['url', 'https://abc@errors.example/1?sig=x&v=2', 'https://******@errors.example/1?sig=******&v=******'],
   ['url', 'redis://:a/b&c@cache', 'redis://:******@cache'],
   ['hypervisor', 'qemu+ssh://root@host/system', 'qemu+ssh://root@host/system'],
-  ['environment', `PORT=80 SK='a b'"'"'c' EMPTY=`, 'PORT=****** SK=****** EMPTY='],
+  ['environment', `PORT=80 SK='a b'"'"'c' EMPTY=`, 'PORT=80 SK=****** EMPTY='],
+  ['command', 'PORT=9090 app --password=$SECRET --token=x', 'PORT=9090 app --password=$SECRET --token=******'],
+  ['command', "app --password='$SECRET'", 'app --password=******'],
+  ['credentials', '/etc/systole/databases/db', '/etc/systole/databases/db'],
   ['environment', 'production', 'production'],
   ['device', 'UUID=1234', 'UUID=1234'],
   ['pcmk_host_map', 'N1=1 N2=2', 'N1=1 N2=2'],
@@ -240,4 +244,13 @@ test('a secret stays masked in a log after it has been replaced, or its resource
   const cib = { ...emptyCib, configuration: configured('app', 'A=Zebra-3') };
   const earlier = [configured('app', 'DB=postgres://a:Zebra%212@db/x'), configured('old', 'A=Zebra-1')];
   expect(withoutEchoes('Zebra-1 Zebra!2 Zebra-3 app', echoesInHistory(cib, earlier))).toBe('****** ****** ****** app');
+});
+
+test.for([
+  ['app --password=******  --token ****** --workers 4', "app --password='a b'  --token t --workers 4"],
+  ['app --token ******', 'app --token t'],
+  ['app --secret=******', undefined],
+  ['echo ******', undefined],
+])('the masks in the edited command "%s" keep their secrets', ([entered = '', meant]) => {
+  expect(commandWithKeptSecrets('command', entered, ["app --password='a b' --token t --workers 2"])).toBe(meant);
 });

@@ -11,6 +11,7 @@ import {
   consoleRoutes,
   type Done,
   type DoRequest,
+  type OptionField,
   type OutcomeRequest,
   type Plan,
   type PlanStep,
@@ -23,6 +24,8 @@ export interface Proposal {
   readonly label: string;
   readonly draft: ConsoleDraft;
   readonly isDestructive?: boolean;
+  /** The fields of its form, by whose labels a refusal names the options. */
+  readonly options?: readonly OptionField[];
   readonly onRefused?: (error: ApiError) => void;
   readonly onFulfilled?: () => void;
 }
@@ -35,7 +38,7 @@ export interface SentAction extends OutcomeRequest {
 export type Stage =
   | { readonly at: 'planning' }
   /** The node could not plan the action. */
-  | { readonly at: 'refused'; readonly problem: string }
+  | { readonly at: 'refused'; readonly problem: string; readonly isForceable?: boolean }
   | { readonly at: 'preview'; readonly plan: Plan; readonly notice?: string }
   /** The user must sign in again. Afterwards the plan is applied or, without one, requested again. */
   | { readonly at: 'signIn'; readonly plan?: Plan; readonly problem: string }
@@ -76,6 +79,7 @@ export class ActionFlow {
   /** Whether the cluster had quorum when the plan was made. */
   #isQuorate: boolean | undefined;
   #planArrivedAt = 0;
+  #isDetached = false;
   #waiting: { readonly condition: (status: ConsoleStatus) => boolean; readonly resolve: () => void } | undefined;
 
   /** `notify` is called after each change of stage. */
@@ -104,7 +108,11 @@ export class ActionFlow {
       next = { at: 'preview', plan: await this.#environment.post<Plan>(consoleRoutes.plan, proposal.draft) };
     } catch (cause) {
       const error = asApiError(cause);
-      next = { at: error.code === 'signIn' ? 'signIn' : 'refused', problem: error.message };
+      next = {
+        at: error.code === 'signIn' ? 'signIn' : 'refused',
+        problem: error.message,
+        ...(error.details['isForceable'] === true && { isForceable: true }),
+      };
       proposal.onRefused?.(error);
     }
     if (this.#stage.at !== 'planning' && this.#stage.at !== 'preview') return;
@@ -142,7 +150,12 @@ export class ActionFlow {
       tookMs: this.#environment.now() - startedAt,
       ...(undo === undefined || outcome.isRolledBack === true ? {} : { undo }),
     });
-    if (outcome.isFulfilled) proposal.onFulfilled?.();
+    if (outcome.isFulfilled && !this.#isDetached) proposal.onFulfilled?.();
+  }
+
+  /** The dialog has been closed. The user may be typing elsewhere by now, so the end of the action must not change the page. */
+  detach(): void {
+    this.#isDetached = true;
   }
 
   /** Must be called whenever the status changes. */

@@ -29,6 +29,7 @@ import { ConnectionBanner } from './views/connection-banner.tsx';
 import { Dependencies } from './views/dependencies.tsx';
 import { DeployForm } from './views/deploy-form.tsx';
 import { Edit } from './views/edit.tsx';
+import { forgetInput } from './views/editing.tsx';
 import { LoadBalancers } from './views/load-balancers.tsx';
 import { Navigation, titleOf } from './views/navigation.tsx';
 import { Node } from './views/node.tsx';
@@ -36,6 +37,7 @@ import { Overview } from './views/overview.tsx';
 import { Resource } from './views/resource.tsx';
 import { Resources } from './views/resources.tsx';
 import { Service } from './views/service.tsx';
+import { ServiceCommands } from './views/service-commands.tsx';
 import { ServiceEditor } from './views/service-form.tsx';
 import { Connecting, SignIn } from './views/sign-in.tsx';
 import { Timeline } from './views/timeline.tsx';
@@ -50,6 +52,7 @@ function App(): JSX.Element {
     return session.subscribe(() => setState(session.state));
   }, []);
   const { phase, status, hello, signInMethods, problem } = state;
+  if (hello !== undefined) forgetInput(hello.user);
   if (phase === 'signIn') return <SignIn methods={signInMethods} problem={problem} onDone={() => session.signedIn()} />;
   if (status === undefined || hello === undefined) return <Connecting problem={problem} />;
   return <Console state={state} status={status} hello={hello} />;
@@ -73,7 +76,11 @@ function useActionFlow(handedOver: SentAction | undefined): {
   useEffect(() => {
     if (handedOver !== undefined) open(handedOver);
   }, [handedOver]);
-  return { flow, open, close: () => setFlow(undefined) };
+  const close = (): void => {
+    flow?.detach();
+    setFlow(undefined);
+  };
+  return { flow, open, close };
 }
 
 interface ConsoleProps {
@@ -191,7 +198,11 @@ function Page({ route, query }: PageProps): JSX.Element {
     case 'edit-service':
       return <ServiceEditor key={query.get('name')} name={query.get('name') ?? undefined} />;
     case 'edit-release':
-      return <DeployForm key={query.get('name')} name={query.get('name') ?? ''} />;
+      return (
+        <DeployForm key={query.get('name')} name={query.get('name') ?? ''}>
+          <ServiceCommands service={query.get('name') ?? ''} />
+        </DeployForm>
+      );
     case 'unknown':
       return <PageHeader title="Page not found" description={<a href="/">Go to the services</a>} />;
   }

@@ -186,3 +186,14 @@ test('the progress of a step is derived from the status', () => {
   expect(progressOf(step, at('n2'))).toBe('done');
   expect(progressOf({ ...step, to: 'n1' }, at('n1'))).toBe('pending');
 });
+
+test.for([false, true])('an action changes the page only while its dialog is open; closed: %s', async (isClosed) => {
+  let calls = 0;
+  const proposal = { label: 'Add', draft: { lines: ['a'] }, onFulfilled: () => void (calls += 1) };
+  const fixture = new Fixture(proposal, plan(), {});
+  await fixture.reaches('preview');
+  const applied = fixture.flow.apply();
+  if (isClosed) fixture.flow.detach();
+  await applied;
+  expect(calls).toBe(isClosed ? 0 : 1);
+});

@@ -28,6 +28,7 @@ import {
 } from '@systole/api/console';
 import { type ServiceDefinition, serviceRows } from '@systole/services/state/service-rows';
 import { commandRows } from '../../diagnostics/src/history/undo-candidates.ts';
+import { formFields } from '@systole/services/definition/form';
 import { Hono } from 'hono';
 import { noFacts } from '../../diagnostics/src/findings/facts.ts';
 import { incidentsOf } from '../../diagnostics/src/incidents/incidents.ts';
@@ -179,6 +180,9 @@ export class FakeDaemon {
   readonly codes = new Set(['right']);
   readonly #readers = new Set<(message: Message) => void>();
   #server: ServerType | undefined;
+  #isSessionOver = false;
+  /** The answers to the next previews. */
+  readonly previewRefusals: object[] = [];
 
   /** The number of open status streams. */
   get readers(): number {
@@ -197,6 +201,11 @@ export class FakeDaemon {
     if (this.#server !== undefined && 'closeAllConnections' in this.#server) this.#server.closeAllConnections();
   }
 
+  endSession(): void {
+    this.#isSessionOver = true;
+    if (this.#server !== undefined && 'closeAllConnections' in this.#server) this.#server.closeAllConnections();
+  }
+
   send(...message: Message): void {
     if (message[0] === 'status') this.status = message[1];
     for (const read of this.#readers) read(message);
@@ -205,7 +214,8 @@ export class FakeDaemon {
   #app(): Hono {
     const app = new Hono();
     const known = { user: 'bob', page: 'mark', until: Date.now() + 86_400_000 };
-    const isKnown = (pass: string | undefined, mark: string | undefined): boolean => pass === 'pass' && mark === 'mark';
+    const isKnown = (pass: string | undefined, mark: string | undefined): boolean =>
+      !this.#isSessionOver && pass === 'pass' && mark === 'mark';
     app.get(consoleRoutes.hello, ({ req, json }) => {
       const answer: Hello = { signIn: ['password', 'link'] };
       const nodes = ['n1', 'n2', 'n3'].map((name) => ({ name, url: `https://${name}.example:5417`, isMember: true }));
@@ -232,6 +242,7 @@ export class FakeDaemon {
         const message = 'this link was used 3 minutes ago from 10.0.0.9; create a new one: systole console link';
         return json({ error: { code: 'signIn', message, details: { need: 'pass' } } }, 401);
       }
+      this.#isSessionOver = false;
       header('x-systole-pass', 'pass');
       return json(known);
     });
@@ -248,6 +259,7 @@ export class FakeDaemon {
     app.get(consoleRoutes.failovers, ({ json }) => json({ failovers: this.timeline.failovers }));
     app.get(consoleRoutes.availability, ({ json }) => json(this.availability));
     app.get(consoleRoutes.configuration, ({ json }) => json(this.configuration));
+    app.get(consoleRoutes.service, ({ json }) => json({ options: formFields, epoch: 41 }));
     app.get(consoleRoutes.agents, ({ json }) => json(this.agentForm));
     app.get(consoleRoutes.changes, ({ json }) => json({ changes: commandRows(this.changes) }));
     app.get(consoleRoutes.difference, ({ json }) => json({ difference: this.difference }));
@@ -258,7 +270,8 @@ export class FakeDaemon {
     });
     app.post(consoleRoutes.plan, async ({ req, json }) => {
       this.previews.push(await req.json<ConsoleDraft>());
-      return json(this.plan);
+      const error = this.previewRefusals.shift();
+      return error === undefined ? json(this.plan) : json({ error }, 409);
     });
     app.get(consoleRoutes.resilience, ({ json }) => json(this.resilience));
     app.get(consoleRoutes.dependencies, ({ json }) => json(this.dependencies));

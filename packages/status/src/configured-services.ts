@@ -16,8 +16,12 @@ interface Services {
 export function configuredServices(cib: Cib, primitives: ReadonlyMap<string, Service>, now: number): Services {
   const rows = [...primitives.values()].flatMap((one) => one.rows);
   const degraded = degradedResources(cib, rows, now);
-  const services = serviceDefinitions(cib.configuration).flatMap(({ name, ids, needs }) => {
-    const parts = ids.flatMap((id) => primitives.get(id) ?? []).filter(({ isFenceDevice }) => !isFenceDevice);
+  const services = serviceDefinitions(cib.configuration).flatMap(({ name, ids, needs, readAddress }) => {
+    // A database serves its clients while its address for reading moves.
+    const parts = ids
+      .filter((id) => id !== readAddress?.id)
+      .flatMap((id) => primitives.get(id) ?? [])
+      .filter(({ isFenceDevice }) => !isFenceDevice);
     if (parts.length === 0) return [];
     const failing = parts.find((one) => keepsFailingCheck(one, degraded, now));
     const times = failing && failingChecks(failing, degraded).flatMap(({ since }) => since ?? []);

@@ -4,7 +4,7 @@
  * its own, so neither quoting nor the spelling of a secret affects what is masked.
  */
 import { hidden, type Mask, Secret } from './secret.ts';
-import { mapWords } from './words.ts';
+import { mapWords, quotedWord } from './words.ts';
 
 /** Source of a case-insensitive pattern for the names of password parameters that are recognized even in free text. */
 export const secretNamePattern = String.raw`[\w.-]*(?:(?:passw|passphrase|passcode|pwd|secret|token|community|private_?key|api_?key|access_?key|credential|authorization)[\w-]*|(?<!by|com|sur)pass|bindpw|psk|masterauth)`;
@@ -25,23 +25,39 @@ export const isEnvironmentName = (name: string): boolean =>
 /** The meta attribute with the `settings` of a database, as `NAME=VALUE` words. */
 export const settingsMetaName = 'server-settings';
 
+/** Any variable may be a secret, so only ports, addresses and well-known settings keep their values. */
+export const isPlainSetting = (name: string, value: string): boolean =>
+  !isSecretName(name) &&
+  (/^(?:true|false|\d{1,3}(?:\.\d{1,3}){3})$/.test(value) ||
+    (/(?:^|_)(?:PORT|HOST|ENV|LEVEL|MODE|WORKERS|THREADS|TIMEOUT|DEBUG|TZ|LANG)$/.test(name) &&
+      /^[\w./-]+$/.test(value)));
+
+/** Agents and `mount` take the place of their credentials under this name. */
+const isCredentialsPath = (name: string, value: string): boolean =>
+  name === 'credentials' && /^(?:\/[\w.-]+){2,}\/?$/.test(value);
+
 const asHidden: Mask = () => hidden;
 
 /** Masks the secrets in a parameter or attribute. `lrm://` only refers to a secret that is stored on the node. */
 export function maskValue(name: string, value: string, mask: Mask = asHidden): string {
-  if (value === '' || value.startsWith('lrm://')) return value;
+  if (value === '' || value.startsWith('lrm://') || isCredentialsPath(name, value)) return value;
   if (isSecretName(name)) return mask(new Secret(value, true, name));
   if (name === settingsMetaName) return mapWords(value, (words) => words.map((word) => maskSetting(word, mask)));
   if (isEnvironmentName(name) && value.includes('='))
     return mapWords(value, (words) => words.map((word) => maskVariable(word, mask)));
-  return maskScript(value, mask);
+  return maskScript(value, mask, /^commands?$/.test(name) ? unlessReference : quotedWord);
 }
 
-/** Masks the value of `NAME=VALUE`, whatever the name. Any other word is masked entirely, since it may be the rest of a value. */
+/** In a shell command, `password=$NAME` only refers to a secret. */
+const unlessReference = (masked: string, written: string): string =>
+  /^(?:[\w.-]+=)?("?)\$(?:[A-Z_][A-Z\d_]*|\{[A-Z_][A-Z\d_]*\})\1$/.test(written) ? written : quotedWord(masked);
+
+/** Masks the value of `NAME=VALUE`, unless it is a plain setting. Any other word is masked entirely, since it may be the rest of a value. */
 export function maskVariable(word: string, mask: Mask = asHidden): string {
   const name = /^\w+=/.exec(word)?.[0] ?? '';
   const value = word.slice(name.length);
-  return value === '' ? word : name + mask(new Secret(value, isSecretName(name.slice(0, -1)), name));
+  if (value === '' || (name !== '' && isPlainSetting(name.slice(0, -1), value))) return word;
+  return name + mask(new Secret(value, isSecretName(name.slice(0, -1)), name));
 }
 
 /** The rules of a Redis user contain its passwords. */
@@ -56,8 +72,8 @@ export function maskSetting(word: string, mask: Mask = asHidden): string {
 }
 
 /** Most values are plain words, which need no parsing. */
-const maskScript = (text: string, mask: Mask): string =>
-  /[\s=:]/.test(text) ? mapWords(text, (words) => maskCommands(words, mask)) : text;
+const maskScript = (text: string, mask: Mask, spell?: typeof unlessReference): string =>
+  /[\s=:]/.test(text) ? mapWords(text, (words) => maskCommands(words, mask), spell) : text;
 
 /** The options with which common clients take a password. The value may be attached, or be the next word. */
 const passwordOptions: readonly (readonly [program: RegExp, option: RegExp])[] = [

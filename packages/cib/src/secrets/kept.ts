@@ -20,6 +20,32 @@ export function withKeptSecrets(name: string, entered: string, current: string):
     .join(' ');
 }
 
+/**
+ * The command that a user means who was shown the `current` ones masked, and has edited one of them. Undefined if a mask could stand for
+ * several secrets or for none, or if its secret would become readable.
+ */
+export function commandWithKeptSecrets(name: string, entered: string, current: readonly string[]): string | undefined {
+  // A word that is only a mask is known by the option before it.
+  const keysOf = (text: string): readonly string[] =>
+    writtenWords(text).map((word, index, words) => (word === hidden ? `${words[index - 1]} ${word}` : word));
+  const pairs = current.flatMap((one) => {
+    const words = writtenWords(one);
+    return keysOf(maskValue(name, one)).map((key, index) => ({ key, word: words[index] }));
+  });
+  const words = writtenWords(entered);
+  let [result, rest] = ['', entered];
+  for (const [index, key] of keysOf(entered).entries()) {
+    const word = words[index] ?? '';
+    const [kept, other] = word.includes(hidden)
+      ? new Set(pairs.flatMap((one) => (one.key === key ? (one.word ?? []) : [])))
+      : [word];
+    if (kept === undefined || other !== undefined) return undefined;
+    const start = rest.indexOf(word);
+    [result, rest] = [result + rest.slice(0, start) + kept, rest.slice(start + word.length)];
+  }
+  return maskValue(name, result) === maskValue(name, entered) ? result : undefined;
+}
+
 /** The positions, among the secrets of `data`, of those that `other` does not have in the same place. */
 export function changedPlaces(data: unknown, other: unknown): readonly number[] {
   const keyOf = (secret: Secret): string => JSON.stringify([secret.place, reveal(secret)]);

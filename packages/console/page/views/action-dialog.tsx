@@ -13,6 +13,7 @@ import { ErrorMessage } from '../components/layout.tsx';
 import { StatusLine } from '../components/status.tsx';
 import { Message, Output } from '../components/text.tsx';
 import { durationOf, listOf } from '../format.ts';
+import { inConsoleTerms } from '../model/service-form.ts';
 import { proceduresOf } from '../model/services.ts';
 import { useBackButton } from '../router.ts';
 import { PlanPreview, Steps } from './plan.tsx';
@@ -72,9 +73,9 @@ export function ActionDialog({ flow, signInMethods, banner, open, close }: Props
             Calculating the plan…
           </p>
         )}
-        {stage.at === 'refused' && <ErrorMessage text={stage.problem} />}
+        {stage.at === 'refused' && <ErrorMessage text={inConsoleTerms(stage.problem, proposal?.options)} />}
         {stage.at === 'preview' && stage.notice !== undefined && <ErrorMessage text={stage.notice} />}
-        {stage.at === 'preview' && <PlanPreview plan={stage.plan} />}
+        {stage.at === 'preview' && <PlanPreview plan={stage.plan} options={proposal?.options ?? []} />}
         {stage.at === 'signIn' && (
           <>
             <ErrorMessage text={stage.problem} />
@@ -109,6 +110,9 @@ export function ActionDialog({ flow, signInMethods, banner, open, close }: Props
       ) : (
         <div class="dialog-footer">
           <div class="actions">
+            {stage.at === 'refused' && stage.isForceable === true && proposal !== undefined && (
+              <ContinueAnyway proposal={proposal} open={open} />
+            )}
             {stage.at === 'finished' && stage.undo !== undefined && <Undo draft={stage.undo} open={open} />}
             <button type="button" class={stage.at === 'finished' ? 'button primary' : 'button'} onClick={dismiss}>
               {stage.at === 'signIn' || stage.at === 'planning' ? 'Cancel' : 'Close'}
@@ -125,6 +129,21 @@ const Undo = ({ draft, open }: { readonly draft: Draft } & Pick<Props, 'open'>):
     <Icon of={Undo2} /> Undo
   </button>
 );
+
+/** Opens the preview again, with the refusal as a warning. */
+function ContinueAnyway({ proposal, open }: { readonly proposal: Proposal } & Pick<Props, 'open'>): JSX.Element | null {
+  const { draft } = proposal;
+  if (!('service' in draft)) return null;
+  return (
+    <button
+      type="button"
+      class="button danger"
+      onClick={() => open({ ...proposal, draft: { ...draft, isForced: true } })}
+    >
+      Continue anyway…
+    </button>
+  );
+}
 
 interface ConfirmationProps {
   readonly flow: ActionFlow;

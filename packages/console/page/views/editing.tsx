@@ -1,6 +1,6 @@
 /** What a user has typed into an editor. Updates from the cluster never replace it; the node merges it with them. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { StatusLine } from '../components/status.tsx';
 import type { Edits } from '../model/form-lines.ts';
 
@@ -23,8 +23,34 @@ export interface Editing<Value> {
   readonly overwrite: () => void;
 }
 
+type Typed<Value> = Pick<Editing<Value>, 'base' | 'edits'> & { readonly overwritten?: string };
+
+/** The input of the form that the sign-in screen has replaced. It may contain secrets, so it stays in memory, for its user only. */
+let interrupted: { readonly url: string; readonly typed: Typed<unknown> | undefined } | undefined;
+let owner: string | undefined;
+
+/** Forgets the interrupted input, unless it belongs to this user. */
+export function forgetInput(user: string): void {
+  if (user !== owner) interrupted = undefined;
+  owner = user;
+}
+
+const currentUrl = (): string => location.pathname + location.search;
+
+function useTyped<Value>() {
+  const state = useState(interrupted?.url === currentUrl() ? (interrupted.typed as Typed<Value>) : undefined);
+  const latest = useRef<typeof interrupted>(undefined);
+  latest.current = { url: currentUrl(), typed: state[0] };
+  useLayoutEffect(() => {
+    interrupted = undefined;
+    // A form that the user leaves disappears only after the URL has changed.
+    return () => void (interrupted = latest.current?.url === currentUrl() ? latest.current : undefined);
+  }, []);
+  return state;
+}
+
 export function useEditing<Value>(live: Version<Value>): Editing<Value> {
-  const [typed, setTyped] = useState<Pick<Editing<Value>, 'base' | 'edits'> & { readonly overwritten?: string }>();
+  const [typed, setTyped] = useTyped<Value>();
   const { base = live, edits = {}, overwritten } = typed ?? {};
   const overwrites = overwritten === JSON.stringify(live.value);
   return {

@@ -4,16 +4,21 @@ import type { JSX } from 'preact';
 import { useId } from 'preact/hooks';
 import { verbatim } from '../components/fields.tsx';
 import { StatusLine } from '../components/status.tsx';
+import { Message } from '../components/text.tsx';
 import { hasLines } from '../model/service-definition.ts';
 
+export type Offered = readonly (readonly [value: string, label: string])[];
+
 interface FieldProps {
+  /** The choices, if they are not those of the option. */
+  readonly offered?: Offered | undefined;
   readonly option: OptionField;
   readonly text: string;
   readonly error: string | undefined;
   readonly onChange: (text: string) => void;
 }
 
-const answers: Readonly<Record<string, readonly (readonly [value: string, label: string])[]>> = {
+const answers: Readonly<Record<string, Offered>> = {
   flag: [
     ['', 'no'],
     ['true', 'yes'],
@@ -25,9 +30,10 @@ const answers: Readonly<Record<string, readonly (readonly [value: string, label:
   ],
 };
 
-export function Field({ option, text, error, onChange }: FieldProps): JSX.Element {
+export function Field({ option, text, error, onChange, ...given }: FieldProps): JSX.Element {
   const id = useId();
-  const { key, kind, help, value, choices } = option;
+  const { label: title, kind, help, example, choices } = option;
+  const value = example && `Example: ${example}`;
   const common = {
     id,
     value: text,
@@ -36,10 +42,14 @@ export function Field({ option, text, error, onChange }: FieldProps): JSX.Elemen
     onInput: (event: { readonly currentTarget: { readonly value: string } }) => onChange(event.currentTarget.value),
   };
   const offered =
-    answers[kind] ?? (kind === 'text' ? choices && ['', ...choices].map((one) => [one, one || 'default']) : undefined);
+    given.offered ??
+    answers[kind] ??
+    (kind === 'text'
+      ? choices && ['', ...choices].map((one) => [one, one || (option.requires === undefined ? 'Choose…' : 'default')])
+      : undefined);
   return (
     <div class="field">
-      <label for={id}>{key}</label>
+      <label for={id}>{title}</label>
       {offered !== undefined ? (
         <select {...common}>
           {offered.map(([one, label]) => (
@@ -54,7 +64,13 @@ export function Field({ option, text, error, onChange }: FieldProps): JSX.Elemen
         <input {...common} {...verbatim} placeholder={value} />
       )}
       <div id={`${id}-about`}>
-        {error !== undefined && <StatusLine tone="error">{error}</StatusLine>}
+        {error !== undefined && (
+          <StatusLine tone="error">
+            <p class="lines">
+              <Message text={error} />
+            </p>
+          </StatusLine>
+        )}
         <p class="muted">
           {help.charAt(0).toUpperCase()}
           {help.slice(1)}.{hasLines(option) && ' One on each line.'}

@@ -1,14 +1,15 @@
 /** The preview of an action: what the cluster would do, warnings, the configuration diff, and the equivalent command. */
 import type { Plan, PlanStep } from '@systole/api/console';
 import type { ComponentChildren, JSX } from 'preact';
-import type { StepProgress } from '../action-flow.ts';
+import type { Proposal, StepProgress } from '../action-flow.ts';
 import { Diff } from '../components/diff.tsx';
 import { ShortList } from '../components/layout.tsx';
 import { StatusLine } from '../components/status.tsx';
 import { Command, Message, Output } from '../components/text.tsx';
 import { durationOf } from '../format.ts';
+import { inConsoleTerms } from '../model/service-form.ts';
 
-export function PlanPreview({ plan }: { readonly plan: Plan }): JSX.Element {
+export function PlanPreview({ plan, options }: { readonly plan: Plan } & Pick<Proposal, 'options'>): JSX.Element {
   const own = plan.steps.filter(({ isAnyway }) => !isAnyway);
   const unrelated = plan.steps.filter(({ isAnyway }) => isAnyway);
   return (
@@ -28,7 +29,7 @@ export function PlanPreview({ plan }: { readonly plan: Plan }): JSX.Element {
       </Section>
       {plan.findings.length > 0 && (
         <Section title="Warnings">
-          <Findings findings={plan.findings} />
+          <Findings findings={plan.findings.map((one) => ({ ...one, text: inConsoleTerms(one.text, options) }))} />
         </Section>
       )}
       {plan.difference !== '' && (

@@ -19,11 +19,8 @@ acl_target carol owner`;
 
 test('a definition is read without its secrets, and only with full read access', async () => {
   const { root, bob, carol } = await cluster();
-  for (const [client, PORT] of [
-    [root, '80'],
-    [bob, '******'],
-  ] as const) {
-    const definition = { commands: ['run'], env: { KEY: '******', PORT } };
+  for (const client of [root, bob]) {
+    const definition = { commands: ['run'], env: { KEY: '******', PORT: '80' } };
     expect(await client.getServiceDefinition({ name: 'web' })).toEqual({
       name: 'web',
       definition,

@@ -12,7 +12,7 @@ export function companionConstraints(
   [name, other]: readonly [string, string],
   freeId: (base: string) => string,
 ): readonly Constraint[] {
-  const awaited = awaitedBy(configuration, name, other);
+  const awaited = awaitedBy(configuration, name, other, 'with');
   const hasPrimary = isPromotable(layoutOf(configuration, serviceNamed(configuration, other)));
   const colocation: Colocation = {
     kind: 'colocation',

@@ -52,19 +52,16 @@ export const mapSecrets = (
     return Object.fromEntries(Object.entries(value).map(([name, text]) => [name, replace(text, key, name)]));
   });
 
-/** Any variable may be a secret, so only those that clearly are none keep their values: ports, addresses, paths and well-known settings. */
-const isPlainSetting = (name: string, value: string): boolean =>
-  !isSecretName(name) &&
-  (/^(?:true|false|\d{1,3}(?:\.\d{1,3}){3}|(?:\/[a-z][a-z\d._-]{0,19})+\/?)$/.test(value) ||
-    (/(?:^|_)(?:PORT|HOST|ENV|LEVEL|MODE|WORKERS|THREADS|TIMEOUT|DEBUG|TZ|LANG)$/.test(name) &&
-      /^[\w./-]+$/.test(value)));
+/** Those who may read a definition also see its paths. */
+const isPath = (name: string, value: string): boolean =>
+  !isSecretName(name) && /^(?:\/[a-z][a-z\d._-]{0,19})+\/?$/.test(value);
 
 /** For every output of a definition. A user who may not read secrets gets a configuration in which all variables are already masked. */
 export const withoutSecrets = (definition: Definition): Definition =>
   mapSecrets(definition, (text, key, variable) => {
     if (variable === undefined) return maskValue(key, text);
     if (key === 'settings') return maskSetting(`${variable}=${text}`).slice(variable.length + 1);
-    return isPlainSetting(variable, text) ? text : maskVariable(`${variable}=${text}`).slice(variable.length + 1);
+    return isPath(variable, text) ? text : maskVariable(`${variable}=${text}`).slice(variable.length + 1);
   });
 
 /** The mask of a variable needs no quotes. */

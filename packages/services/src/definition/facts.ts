@@ -129,7 +129,7 @@ export function plannedFacts(planning: Planning): Facts {
     needs: needs.flatMap((other) => {
       const orders = facts?.needs.filter((one) => one.service === other) ?? [];
       if (orders.length > 0 && !orders.some(({ id }) => isRepaired(id))) return orders;
-      const awaited = awaitedBy(configuration, name, other);
+      const awaited = awaitedBy(configuration, name, other, 'needs');
       return { id: orders[0]?.id ?? freeId(`${name}-after-${other}`), service: other, awaited };
     }),
   };

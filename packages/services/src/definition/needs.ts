@@ -1,5 +1,6 @@
 /** Decides what the orders of `--needs` wait for. */
 import { type Configuration, constraintPurpose, type ServiceParts, servicesOfConfiguration } from '@systole/cib';
+import { SystoleError } from '@systole/kernel';
 import type { Draft } from '@systole/language/draft/draft';
 import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '../parts.ts';
@@ -15,12 +16,26 @@ function awaitedPart(configuration: Configuration, needed: ServiceParts): Depend
   return { first: needed.name, ...(hasPrimary && { firstAction: 'promote', thenAction: 'start' }) };
 }
 
+function neededService(configuration: Configuration, name: string, option: string): ServiceParts {
+  try {
+    return serviceNamed(configuration, name);
+  } catch (error) {
+    if (!(error instanceof SystoleError)) throw error;
+    throw new SystoleError(error.code, error.message, { details: { ...error.details, option } });
+  }
+}
+
 /** @throws SystoleError if there is no such service, or if the two would need each other. */
-export function awaitedBy(configuration: Configuration, name: string, other: string): Dependency['awaited'] {
-  if (other === name) throw refused(`${name} cannot need itself`);
-  const needed = serviceNamed(configuration, other);
+export function awaitedBy(
+  configuration: Configuration,
+  name: string,
+  other: string,
+  option: 'needs' | 'with',
+): Dependency['awaited'] {
+  if (other === name) throw refused(`${name} cannot need itself`, { option });
+  const needed = neededService(configuration, other, option);
   if (prerequisitesOf(other, servicesOfConfiguration(configuration)).has(name))
-    throw refused(`${name} cannot need ${other}, which needs ${name}`);
+    throw refused(`${name} cannot need ${other}, which needs ${name}`, { option });
   return awaitedPart(configuration, needed);
 }
 

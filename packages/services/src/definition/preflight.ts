@@ -62,9 +62,7 @@ export function preflight(
   ]);
   const problems = [
     ...programs.flatMap(({ nodes }) => installationProblems(nodes)),
-    ...addresses.flatMap(({ ip, isNew, nodes }) =>
-      byText(nodes, ({ installation }) => addressProblems(ip, definition.nic, installation, isNew)),
-    ),
+    ...problemsOfAddresses(definition, addresses),
     ...byText(programs[0]?.nodes ?? [], (one) => (running.has(one.node) ? [] : portProblems(one, ports))),
   ];
   const hasCheck = definition.check !== undefined || definition.ip === undefined || programs.length === 0;
@@ -74,6 +72,11 @@ export function preflight(
   ];
   return { problems: [...new Set(problems)], warnings };
 }
+
+export const problemsOfAddresses = ({ nic }: Definition, addresses: Surveys['addresses']): readonly string[] =>
+  addresses.flatMap(({ ip, isNew, nodes }) =>
+    byText(nodes, ({ installation }) => addressProblems(ip, nic, installation, isNew)),
+  );
 
 function installationProblems(nodes: readonly SurveyedNode[]): readonly string[] {
   const files = new Set(nodes.flatMap(({ installation }) => installation.namedFiles));
@@ -132,6 +135,7 @@ export function refuseDuplicates(
     if (address !== undefined)
       throw refused(
         `${address} already belongs to the resource ${id}. To run several programs behind one address, put them in one service by repeating --unit or --command (see: systole service set --help)`,
+        { option: 'ip' },
       );
   }
 }

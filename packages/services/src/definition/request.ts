@@ -1,5 +1,5 @@
 /** Turns what an operator asks of a service into its next definition: a whole one, as in a file, or the options of `service set`. */
-import { hidden, type VolumeProtection } from '@systole/cib';
+import { commandWithKeptSecrets, hidden, type VolumeProtection } from '@systole/cib';
 import type { Program } from '@systole/diagnostics/findings/programs';
 import { defined, sh, SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
@@ -81,7 +81,10 @@ function withKeptSecrets(name: string, definition: Definition, current: Definiti
   const result = mapSecrets(definition, (text, key, variable) => {
     if (!text.includes(hidden)) return text;
     const isNamed = variable !== undefined && hasVariables(key);
-    const kept = isNamed ? current[key]?.[variable] : wordsOf(current, key)[wordsOf(masked, key).indexOf(text)];
+    const values = wordsOf(current, key);
+    const kept = isNamed
+      ? current[key]?.[variable]
+      : (values[wordsOf(masked, key).indexOf(text)] ?? commandWithKeptSecrets(key, text, values));
     if (kept !== undefined && (!isNamed || text === hidden || text === masked[key]?.[variable])) return kept;
     missing.push(
       `${[shellName(key), variable ?? []].flat().join(' ')} of ${name} has the mask ${hidden} in place of a secret; enter the real value`,
@@ -105,7 +108,7 @@ const contradict = (a: OptionKey, b: OptionKey): boolean =>
 
 function needRules(definition: Definition, given: readonly OptionKey[]): void {
   const [problem] = ruleProblems(definition, given, { nameOf: shellName });
-  if (problem !== undefined) throw invalid(problem.text);
+  if (problem !== undefined) throw new SystoleError('invalid', problem.text, { details: { option: problem.option } });
 }
 
 /** @throws SystoleError if the service cannot get from the one definition to the other. */

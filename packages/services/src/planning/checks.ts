@@ -8,7 +8,7 @@ import { lookUpIn } from '@systole/diagnostics/questions/plan-draft';
 import { defined, formatDiagnostic, indented, printable, SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { type Existing, nodesToFence, objectionsTo, stopLimitRemark } from '../definition/objections.ts';
-import type { Surveys } from '../definition/preflight.ts';
+import { problemsOfAddresses, type Surveys } from '../definition/preflight.ts';
 import { programKeys } from '../definition/programs.ts';
 import type { ServiceRequest } from '../definition/request.ts';
 import { ask, ifAnswered, type Planner, type Planning } from './planner.ts';
@@ -28,6 +28,7 @@ export function* checkService(
   if (problems.length > 0 && !planner.isForced)
     throw refused(`cannot ${existing ? 'change' : 'add'} ${name}; nothing was changed:${indented(problems)}`, {
       problems,
+      ...(problemsOfAddresses(definition, surveys.addresses).length > 0 && { option: 'ip' }),
     });
   for (const text of [...problems, ...warnings]) planner.remark(`warning: ${text}`);
   if (existing === undefined || named.has('stop-timeout')) {

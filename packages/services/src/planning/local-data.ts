@@ -40,7 +40,7 @@ export class ChoiceNeeded extends SystoleError {
   readonly choice: Choice | undefined;
 
   constructor(message: string, directories: readonly string[], choice?: Choice) {
-    super('refused', message, { details: { directories } });
+    super('refused', message, { details: { directories, option: 'no-data' } });
     this.choice = choice;
   }
 }

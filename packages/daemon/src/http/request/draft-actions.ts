@@ -366,7 +366,11 @@ export class DraftActions {
     const { cib } = this.#backend.node;
     const { command, sameness, plan } = prepareCommand(this.#backend, draft);
     const started = await this.#dryRun(command, access);
-    if (!started.ok) return started;
+    if (!started.ok) {
+      const mayForce = permissions.may === 'configure' && started.code === 'refused' && draft.isForced !== true;
+      const isForceable = mayForce && (await this.#dryRun({ ...command, isForced: true }, access)).ok;
+      return isForceable ? { ...started, details: { ...started.details, isForceable } } : started;
+    }
     return {
       ok: true,
       plan: {

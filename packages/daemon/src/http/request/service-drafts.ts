@@ -18,12 +18,15 @@ const releaseOf = (draft: ServiceDraft): Release | undefined => (draft.act === '
 
 /** Whether it only runs programs that the service already has. All other drafts need `console.may: configure`. */
 export const isOperating = (draft: ServiceDraft): boolean =>
-  draft.act === 'run' || (draft.act === 'deploy' && releaseOf(draft) === undefined);
+  draft.isForced !== true && (draft.act === 'run' || (draft.act === 'deploy' && releaseOf(draft) === undefined));
 
 /** @throws SystoleError `invalid`, with the problem of each option in its details. */
 function valid({ definition, problems }: Parsed, ofName?: string): Definition {
   const texts = [ofName ?? [], problems.map(({ text }) => text)].flat();
-  if (texts.length > 0) throw new SystoleError('invalid', texts.join('\n'), { details: { problems } });
+  if (texts.length > 0)
+    throw new SystoleError('invalid', texts.join('\n'), {
+      details: { problems, ...(ofName !== undefined && { option: 'name' }) },
+    });
   return definition;
 }
 
@@ -42,11 +45,18 @@ export interface PreparedCommand {
 
 /** Asks no other node. @throws SystoleError if the draft is invalid, or conflicts with another user's change. */
 export function prepareCommand(backend: Pick<Backend, 'node'>, draft: ServiceDraft): PreparedCommand {
+  const { command, sameness, plan } = prepareUnforced(backend, draft);
+  if (draft.isForced !== true) return { command, sameness, plan };
+  const forced = { asks: 'name', name: plan.name ?? 'force', command: plan.command.replace(' ', ' --force ') } as const;
+  return { command: { ...command, isForced: true }, sameness, plan: { ...plan, ...forced } };
+}
+
+function prepareUnforced(backend: Pick<Backend, 'node'>, draft: ServiceDraft): PreparedCommand {
   const { configuration, version } = backend.node.cib;
   const { service: name } = draft;
   const isNew = draft.act === 'define' && draft.base === undefined;
   if (isNew && servicesOfConfiguration(configuration).some((one) => one.name === name))
-    throw new SystoleError('refused', `${name} already exists`);
+    throw new SystoleError('refused', `${name} already exists`, { details: { option: 'name' } });
   const current = isNew ? {} : existing(configuration, name);
   const sameness = JSON.stringify([draft, current]);
   const plan = { base: formatVersion(version), difference: '', asks: 'yes', findings: [], steps: [] } as const;

@@ -4,8 +4,8 @@ import { defined, ok, SystoleError } from '@systole/kernel';
 import { seenIn } from '@systole/services/definition/concurrent-edit';
 import { withoutSecrets } from '@systole/services/definition/differences';
 import { equivalentCommand } from '@systole/services/definition/equivalents';
+import { formFields } from '@systole/services/definition/form';
 import { manualEdits } from '@systole/services/definition/manual-edits';
-import { optionKeys, serviceOptions } from '@systole/services/definition/options';
 import { loadService } from '@systole/services/definition/stored';
 import { serviceNamed } from '@systole/services/parts';
 import type { Backend } from '../request/backend.ts';
@@ -56,7 +56,7 @@ export function serviceFormRoute(app: App, backend: Backend): void {
     const service = name === undefined ? undefined : definedService(context.var.access, name);
     if (service?.ok === false) return refuse(context, service);
     return context.json({
-      options: optionKeys.map((key) => ({ key, ...serviceOptions[key] })),
+      options: formFields,
       epoch: backend.node.cib.version.epoch,
       ...defined({ service: service?.value }),
     } satisfies ServiceForm);
