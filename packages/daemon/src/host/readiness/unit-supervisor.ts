@@ -211,9 +211,7 @@ export class UnitSupervisor {
   /** Undefined until the units and their parts are known, so that the locks from the boot stay until then. */
   #guarded(): ReadonlyMap<string, Presence> | undefined {
     const { self } = this.#parts.sources.node;
-    const isKnown = guardedServices(this.#cib, self, this.#services).every(({ unit = '' }) =>
-      this.#asked.includes(unit),
-    );
+    const isKnown = guardedServices(this.#services).every(({ unit = '' }) => this.#asked.includes(unit));
     return isKnown ? wantedGuards(this.#cib, self, this.#services, this.#units) : undefined;
   }
 

@@ -23,20 +23,14 @@ export function presencesOn(cib: Cib, node: string): ReadonlyMap<string, Presenc
   return new Map([...byResource].map(([id, entries]) => [id, combined(entries.map(presenceIn))]));
 }
 
-const isOnOtherNode = ({ status }: Cib, resource: string, node: string): boolean =>
-  status.nodes.some(
-    ({ id, name = id, history }) =>
-      name !== node && history.some((entry) => entry.id === resource && presenceIn(entry) !== 'stopped'),
-  );
-
-/** A node's maintenance releases only the services that no other node is running, or starting. */
-export const guardedServices = (cib: Cib, node: string, services: readonly UnitService[]): readonly UnitService[] =>
+/** A node's maintenance releases none, because the cluster may start the service elsewhere: after a stop, or while this node is down. */
+export const guardedServices = (services: readonly UnitService[]): readonly UnitService[] =>
   services.filter(
-    ({ id, unit, preventsExternalStart, isReleased, mayRunElsewhere }) =>
-      unit !== undefined && preventsExternalStart && (!isReleased || (mayRunElsewhere && isOnOtherNode(cib, id, node))),
+    ({ unit, preventsExternalStart, isReleased, mayRunElsewhere }) =>
+      unit !== undefined && preventsExternalStart && (!isReleased || mayRunElsewhere),
   );
 
-/** By unit. That of a job counts as stopped everywhere, because its agent opens the guard for each run. */
+/** By unit. Outside maintenance, that of a job counts as stopped everywhere, because its agent opens the guard for each run. */
 export function wantedGuards(
   cib: Cib,
   node: string,
@@ -44,10 +38,10 @@ export function wantedGuards(
   units: Units,
 ): ReadonlyMap<string, Presence> {
   const wanted = new Map<string, Presence>();
-  const guarded = guardedServices(cib, node, services);
+  const guarded = guardedServices(services);
   const presences = guarded.length === 0 ? undefined : presencesOn(cib, node);
-  for (const { id, unit = '', isJob } of guarded) {
-    const presence = isJob ? 'stopped' : (presences?.get(id) ?? 'unknown');
+  for (const { id, unit = '', isJob, isReleased } of guarded) {
+    const presence = isJob && !isReleased ? 'stopped' : (presences?.get(id) ?? 'unknown');
     for (const name of guardedWith(unit, services, units).filter((one) => !isJob || one === unit))
       wanted.set(name, combined([presence, wanted.get(name) ?? 'stopped']));
   }

@@ -30,10 +30,17 @@ test("the guard of a job's unit is closed on every node, and that of a service w
   expect(guardsOn('n2', running)).toEqual(closed);
 });
 
-test("a node's maintenance opens only the guards of what no other node is running", () => {
+test("a node's maintenance opens only the guards of what runs there, and keeps them for the next boot", () => {
   expect(guardsOn('n2', after('node maintenance n2'))).toEqual(closed);
-  expect(guardsOn('n1', after('node maintenance n1'))).toEqual({});
-  expect(guardsOn('n2', after('node maintenance n2', 'resource stop shop'))).toEqual({ 'billing.service': 'stopped' });
+  expect(guardsOn('n1', after('node maintenance n1'))).toEqual({
+    'shop.service': 'running',
+    'billing.service': 'running',
+  });
+  expect(guardsOn('n2', after('node maintenance n2', 'resource stop shop'))).toEqual(closed);
+});
+
+test("the cluster's maintenance opens every guard", () => {
+  expect(guardsOn('n2', after('configure property maintenance-mode=true'))).toEqual({});
 });
 
 test('the maintenance of a service opens its guard on every node', () => {
