@@ -103,6 +103,7 @@ test(
     await page.getByLabel('Kind of service').selectOption('job');
     await user.type('Commands', 'echo written');
     await user.type('When it runs', 'yearly');
+    await page.getByLabel('Where its data is').selectOption('no-data');
     await apply('Preview changes');
     await user.sees('It has not run yet.');
     await apply('Run now: report');
