@@ -139,7 +139,9 @@ test('stopping part of a service stops the rest without force', async () => {
 test("the console reports what the shell would: a move that ends elsewhere, and an unmanaged resource's stop", async () => {
   const cluster = await serving();
   cluster.failsToStart = (_, node) => node === 'n2';
-  expect(await cluster.consoleOutcome({ lines: ['resource move web n2'] })).toMatchObject({ unmet: ['web is on n1'] });
+  expect(await cluster.consoleOutcome({ lines: ['resource move web n2'] })).toMatchObject({
+    unmet: ['web is on n1', expect.stringMatching(/^start of web on n2 failed/)],
+  });
   await cluster.shell('resource unmanage web');
   for (const verb of ['restart', 'stop'])
     expect(await cluster.consoleOutcome({ lines: [`resource ${verb} web`] })).toMatchObject({ isFulfilled: false });
