@@ -1,10 +1,10 @@
 /** `systole restore` on a running node. */
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { copyRecordOf, emptyCib, emptyCopyRecord, exportCib } from '@systole/cib';
 import { afterAll, expect, test } from 'vitest';
-import { packBackup } from '../../packages/cli/src/commands/backup/archive.ts';
+import { packBackup, unpackBackup } from '../../packages/cli/src/commands/backup/archive.ts';
 import { testConfiguration } from '../../packages/cli/src/commands/backup/test-cluster.ts';
 import { node } from '../../packages/services/test/definition/support.ts';
 import { configured } from '../../packages/cli/test/support.ts';
@@ -144,3 +144,16 @@ test.for([
     expect(recordOf('db').copies).toEqual({ n1: 'primary', n2: 'held' });
   },
 );
+
+test('a backup that would be incomplete fails, and keeps the earlier file, unless it is forced', async () => {
+  const [cluster, etc] = [new OperatedCluster(), mkdtempSync(join(directory, 'etc-'))];
+  const [settings, file] = [join(etc, 'systole.yaml'), join(directory, 'incomplete')];
+  writeFileSync(settings, 'cluster: web');
+  writeFileSync(join(etc, 'bundle.pem'), Buffer.alloc(2 ** 20 + 1));
+  writeFileSync(file, 'earlier');
+  expect(await cluster.shell(`--config ${settings} backup ${file}`)).toContain('bundle.pem: it is larger than 1 MiB');
+  expect(readFileSync(file, 'utf8')).toBe('earlier');
+  expect(await cluster.shell(`--config ${settings} --force backup ${file}`)).toBeUndefined();
+  expect(cluster.output.error).toContain('the backup does not include');
+  expect(unpackBackup(readFileSync(file), file).settings).toBe('cluster: web');
+});

@@ -8,7 +8,7 @@ import { SystoleError } from '@systole/kernel';
 const formatName = 'systole-backup';
 const formatVersion = 1;
 /** Limit on the decompressed size; far larger than any real backup. */
-const bytesMax = 256 * 1024 * 1024;
+export const archiveBytesMax = 256 * 1024 * 1024;
 
 export interface Ownership {
   readonly mode: number;
@@ -62,7 +62,7 @@ export function unpackBackup(bytes: Uint8Array, name: string): Backup {
   if (bytes[0] !== 0x1f || bytes[1] !== 0x8b) refuse('is not a Systole backup');
   let text = '';
   try {
-    text = gunzipSync(bytes, { maxOutputLength: bytesMax }).toString('utf8');
+    text = gunzipSync(bytes, { maxOutputLength: archiveBytesMax }).toString('utf8');
   } catch (error) {
     refuse(`is damaged (${(error as Error).message})`);
   }

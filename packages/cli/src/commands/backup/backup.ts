@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { copyRecordsOf, emptyCib, exportCib } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { indented, SystoleError } from '@systole/kernel';
 import { replaceFile } from '@systole/linux/system/replace-file';
 import { isSharedStatePath } from '@systole/machine/databases/shared-state';
 import { parentsOf } from '@systole/machine/system/parents';
@@ -10,12 +10,12 @@ import { parse } from 'yaml';
 import type { Context } from '../../shell/context.ts';
 import { nodeFilePath } from '../../shell/node-file.ts';
 import { secretsDirectory } from '../../host/secret-files.ts';
-import { type ArchivedEntry, type ArchivedFile, packBackup } from './archive.ts';
+import { type ArchivedEntry, type ArchivedFile, archiveBytesMax, packBackup, unpackBackup } from './archive.ts';
 import { collectDatabases } from './databases.ts';
 import { ownershipOf } from './ownership.ts';
 import { collectVersions } from './versions.ts';
 
-/** Keys, certificates and scripts are far smaller. A larger file in the directory is probably an earlier backup. */
+/** Keys, certificates and scripts are far smaller. An earlier backup in the directory may be larger, and is skipped. */
 const fileBytesMax = 1024 * 1024;
 
 /** The settings whose value is the path of a file. */
@@ -39,7 +39,18 @@ const filesIn = (directory: string): readonly string[] =>
     ? readdirSync(directory, { recursive: true, encoding: 'utf8' }).map((one) => join(directory, one))
     : [];
 
-function collectFiles(context: Context, path: string, settings: string, output: string): readonly ArchivedFile[] {
+function isBackupFile(file: string, bytes: number): boolean {
+  if (bytes > archiveBytesMax) return false;
+  try {
+    unpackBackup(readFileSync(file), file);
+    return true;
+  } catch (error) {
+    if (error instanceof SystoleError) return false;
+    throw error;
+  }
+}
+
+function collectFiles(path: string, settings: string, output: string, omissions: string[]): readonly ArchivedFile[] {
   const directory = dirname(path);
   const written = parse(settings) as { readonly state?: string; readonly run?: string };
   const named = namedFiles(written).map((one) => resolve(directory, one));
@@ -54,7 +65,7 @@ function collectFiles(context: Context, path: string, settings: string, output: 
     const stats = statSync(file, { throwIfNoEntry: false });
     if (stats?.isFile() !== true) return [];
     if (stats.size > fileBytesMax) {
-      context.remark(`warning: ${file} is not included, because it is larger than 1 MiB`);
+      if (!isBackupFile(file, stats.size)) omissions.push(`${file}: it is larger than 1 MiB`);
       return [];
     }
     const name = place === 'absolute' ? file : relative(base, file);
@@ -94,21 +105,29 @@ export async function backup(context: Context, [file = '']: readonly string[]): 
     context.client.cib(),
     context.client.status(),
   ]);
-  if (!quorate) context.remark('warning: this node has no quorum, so its configuration may be out of date');
+  const omissions = quorate
+    ? []
+    : ['any recent changes: this node has no quorum, so its configuration may be out of date'];
   const path = nodeFilePath(context);
   let settings: string;
   let files: readonly ArchivedFile[];
   let versions: readonly string[];
   try {
     settings = readFileSync(path, 'utf8');
-    files = collectFiles(context, path, settings, resolve(file));
-    versions = await collectVersions(context, cib.configuration);
+    files = collectFiles(path, settings, resolve(file), omissions);
+    versions = await collectVersions(context, cib.configuration, omissions);
   } catch (error) {
     const isDenied = (error as NodeJS.ErrnoException).code === 'EACCES';
     const message = `cannot read this node's files: ${(error as Error).message}${isDenied ? '; run the backup as root' : ''}`;
     throw new SystoleError(isDenied ? 'permission' : 'failed', message);
   }
-  const databases = await collectDatabases(context, cib);
+  const databases = await collectDatabases(context, cib, omissions);
+  if (omissions.length > 0 && !context.options.isForced)
+    throw new SystoleError(
+      'failed',
+      `${file} was not written, because the backup would not include:${indented(omissions)}\nTo save an incomplete backup anyway, use --force.`,
+    );
+  for (const omission of omissions) context.remark(`warning: the backup does not include ${omission}`);
   const nodes = cib.configuration.nodes.filter(({ type }) => type !== 'remote').map(({ name }) => name);
   const configuration = exportCib({ ...emptyCib, configuration: cib.configuration });
   const createdAt = new Date().toISOString();

@@ -21,12 +21,16 @@ async function sharedStateOf({ client }: Context, cib: Cib, resource: string): P
   return problem;
 }
 
-export async function collectDatabases(context: Context, cib: Cib): Promise<readonly ArchivedFile[]> {
+/** Adds what it cannot get to `omissions`. */
+export async function collectDatabases(
+  context: Context,
+  cib: Cib,
+  omissions: string[],
+): Promise<readonly ArchivedFile[]> {
   const files: ArchivedFile[] = [];
   for (const { service, resource } of preparedDatabases(cib.configuration)) {
     const state = await sharedStateOf(context, cib, resource);
-    if (typeof state === 'string')
-      context.remark(`warning: the backup does not include the settings and credentials of ${service}: ${state}`);
+    if (typeof state === 'string') omissions.push(`the settings and credentials of ${service}: ${state}`);
     else {
       const content = Buffer.from(JSON.stringify(state)).toString('base64');
       files.push({ place: 'absolute', path: sharedStatePath(resource), mode: 0o600, content });

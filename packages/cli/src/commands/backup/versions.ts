@@ -14,13 +14,17 @@ function stateDirectory(context: Context): string {
   return resolve(dirname(path), state);
 }
 
-export async function collectVersions(context: Context, configuration: Configuration): Promise<readonly string[]> {
+/** Adds what this node does not have to `omissions`. */
+export async function collectVersions(
+  context: Context,
+  configuration: Configuration,
+  omissions: string[],
+): Promise<readonly string[]> {
   const archives: string[] = [];
   for (const [service, versions] of versionsOf(configuration))
     for (const [kind, version] of Object.entries(versions)) {
       const bytes = await archiveBytes(stateDirectory(context), version);
-      if (bytes === undefined)
-        context.remark(`warning: the backup lacks the ${kind} of ${service}, because this node does`);
+      if (bytes === undefined) omissions.push(`the ${kind} of ${service}: this node does not have the current version`);
       else archives.push(bytes.toString('base64'));
     }
   return archives;
