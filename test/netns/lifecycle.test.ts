@@ -135,13 +135,13 @@ async function restore(administrator: Administrator, isUnicast: boolean, arbiter
   const [first = ''] = nodes;
   const own = { 'root/cluster.backup': `${machines.shared.slice(1)}/cluster.backup` };
   const before = await administrator.run(first, 'systole configure show | sort');
-  await administrator.run(first, manual('backup', 'Back up the cluster', own).join('\n'));
+  await administrator.run(first, manual('backup', 'Back up only the configuration', own).join('\n'));
   await Promise.all(nodes.map((node) => lab.powerOff(node)));
 
   const addressOf = (node: string): string => `10.0.0.${50 + lab.number(node)}`;
   await Promise.all(nodes.map((node) => administrator.newMachine(node, addressOf(node))));
-  const heading = 'Restore the whole cluster (disaster recovery)';
-  const [restartArbiter = '', restoreNode = '', restoreConfiguration = ''] = manual('backup', heading, own);
+  const [restartArbiter = ''] = manual('backup', 'Restore the whole cluster (disaster recovery)', own);
+  const [restoreNode = '', restoreConfiguration = ''] = manual('backup', 'Rebuild the cluster from a file', own);
   if (arbiter !== undefined) await administrator.run(arbiter, restartArbiter);
   for (const node of nodes) {
     const option = isUnicast ? `--peers ${nodes.map(addressOf).join(',')}` : `--address ${addressOf(node)}`;

@@ -368,6 +368,7 @@ export const queries = {
   probes: { what: 'probes' },
   directors: { what: 'directors' },
   replicationLogin: { what: 'replicationLogin', request: { resource: 'pgsql', node: 'n1' } },
+  backupKey: { what: 'backupKey', node: 'n1' },
   restartCheck: { what: 'restartCheck', resource: 'pgsql' },
   version: { what: 'version', request: { version: '0123456789ab', node: 'n1', offset: 0, rehearsalFor: 'web' } },
   reload: { what: 'reload', request: { name: 'web', id: 'a', step: 'reload', nodes: ['n1'] } },

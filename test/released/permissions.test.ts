@@ -66,9 +66,10 @@ const reviewed = {
     'createVersion',
     'accessCopies',
     'runJob',
+    'backUpService',
     'getResourceLogs',
   ],
-  root: ['fetchReplicationLogin', 'takeOver'],
+  root: ['fetchReplicationLogin', 'reloadBackupKey', 'takeOver'],
 };
 
 test('every route has its reviewed permission', () => {

@@ -30,6 +30,8 @@ const rollout = 'packages/services/test/versions/rollout.test.ts';
 const versions = 'test/netns/service-versions.test.ts';
 const databaseSetup = at.bind(undefined, 'test/netns/database-setup.ts', 'checks first, rolls back, keeps the data');
 const postgresqlSetup = at.bind(undefined, 'test/netns/postgresql-setup.test.ts', 'checks first, rolls back');
+const backupTools = at.bind(undefined, 'test/netns/backup-tools.test.ts');
+const backupRules = 'packages/services/test/backups/backups.test.ts';
 const pgsql = 'packages/ra/test/pgsql/actions.test.ts';
 const mariadb = 'packages/ra/test/mariadb-safety.test.ts';
 const redis = 'packages/ra/test/redis-safety.test.ts';
@@ -121,6 +123,21 @@ export const table: Readonly<Record<string, Row>> = {
       at('packages/services/test/steps/volume-setup.test.ts', 'is kept, but not called current'),
     ],
     secrets: [at(sharedFile, 'the secret of a volume is masked')],
+  },
+  backup: {
+    data: [
+      backupTools('a missing mount or another key is an error'),
+      at('test/netns/service-backups.test.ts', 'the whole stack is restored on new machines'),
+    ],
+    oneCopy: [at(backupRules, 'only the recorded primary uploads'), backupTools('omits the discarded tail')],
+    noOutage: [
+      at(backupRules, 'nothing is stopped before the data has been restored'),
+      at(backupRules, 'omits its backups is refused'),
+    ],
+    success: [backupTools('a stream that ends early is not saved'), at(backupRules, 'is a finding')],
+    secrets: [
+      at('test/netns/service-backups.test.ts', 'the whole stack is restored on new machines', 'shown.includes(secret)'),
+    ],
   },
   postgresql: {
     data: [

@@ -46,6 +46,13 @@ const evidence: Readonly<Record<OptionKey, Evidence>> = {
   'shared-data': [discovery, '--shared-data', 'systemctl is-active books'],
   'no-data': [discovery, 'set idle --no-data', 'not.toContain(assumption)'],
   'data-mount': [jobs, '--data-mount /srv/share', '/srv/share is not mounted'],
+  backup: ['netns/service-backups.test.ts', "site.manual('Turn on backups'", 'periods).toHaveLength(1)'],
+  'backup-keep': ['netns/backup-tools.test.ts', 'keepMs: dayMs', 'Date.now() + 100 * dayMs'],
+  'backup-path': [
+    'netns/service-backups.test.ts',
+    "name === 'wiki' ? 2 : 1",
+    'systole-restore/wiki/var/lib/wiki/orders',
+  ],
   needs: [discovery, '--needs api', 'because it needs api'],
   with: [jobs, 'with: db', 'SELECT node FROM dumps'],
   schedule: [jobs, '--schedule "*:*:0/5"', 'has not finished'],

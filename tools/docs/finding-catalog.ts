@@ -31,6 +31,13 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'database.unprepared':
     "A node could not apply a database's definition: its credentials, units, configuration files or accounts.",
   'deploy.failed': 'The last deploy of a service has failed within a day, while no command was waiting for it.',
+  'backup.upload': "A service's changes do not reach its backup location.",
+  'backup.failed': 'The last full backup of a service has failed or was interrupted.',
+  'backup.late': 'The last full backup of a running service is more than 36 hours old.',
+  'backup.gap': "A part of a database's log was not uploaded, so later times need a new full backup.",
+  'backup.inconsistent': "A service's files kept changing while they were backed up.",
+  'backup.untested': 'The last restore test has failed, or none has succeeded for nine days.',
+  'backup.configuration': "The cluster's own backup cannot be saved in a backup location.",
   'job.failed': 'The last run of a job has failed or timed out.',
   'job.interrupted': 'A failover, a move or a stop has interrupted the last run of a job.',
   'job.missed': 'A run of a job is more than a minute overdue, or a timer unit was not active at its due time.',

@@ -1,6 +1,6 @@
 /** Classifies the node attributes that report a lasting problem. */
 import { nodeFacts } from '@systole/cib';
-import { certificateChange, fitnessChange, jobChange, replicaChange } from './describe-event.ts';
+import { backupChange, certificateChange, fitnessChange, jobChange, replicaChange } from './describe-event.ts';
 import type { NotifiableEvent } from './notifiable-event.ts';
 
 export interface AttributeProblem {
@@ -27,6 +27,8 @@ export function attributeProblem(event: NotifiableEvent): AttributeProblem | und
   }
   const fitness = fitnessChange(event);
   if (fitness !== undefined) return { key: `unfit/${fitness.resource}`, isOver: fitness.isOver, isWeakness: false };
+  const backup = backupChange(event);
+  if (backup !== undefined) return { key: `backup/${backup.resource}`, isOver: backup.isOver, isWeakness: false };
   const certificate = certificateChange(event);
   if (certificate !== undefined)
     return { key: `certificate/${certificate.resource}`, isOver: certificate.isOver, isWeakness: true };

@@ -65,9 +65,14 @@ export const fitnessChange = (event: NotifiableEvent): ResourceChange | undefine
 export const certificateChange = (event: NotifiableEvent): ResourceChange | undefined =>
   factChange(event, nodeFacts.expiringCertificate, (id) => `${id} no longer presents an expiring certificate`);
 
+/** Defined if the event reports a problem of a service's backups, or its end. */
+export const backupChange = (event: NotifiableEvent): ResourceChange | undefined =>
+  factChange(event, nodeFacts.backupProblem, (id) => `the backups of ${id} work again`);
+
 /** Any of the above. */
 export const resourceChange = (event: NotifiableEvent, names: ResourceNames = plainIds) =>
   replicaChange(event, names) ??
+  backupChange(event) ??
   reachabilityChange(event) ??
   jobChange(event, names) ??
   fitnessChange(event) ??

@@ -1,4 +1,5 @@
 /** The daemon's HTTP API: routes, request and response types, events, and a typed client. */
+export * from './backups.ts';
 export * from './client.ts';
 export * from './console.ts';
 export * from './console-notice.ts';

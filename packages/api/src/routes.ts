@@ -580,6 +580,26 @@ export const routes = {
     parameters: parameters<{ name: string }>({ name: 'The name of the job.' }),
     response: json<JobRow>(),
   },
+  backUpService: {
+    method: 'POST',
+    path: '/v1/services/backup',
+    summary: "Request a full backup of a service's data now; the status has its result",
+    action: 'back up a service',
+    permission: 'write',
+    parameters: parameters<{ name: string; test?: 'true' }>({
+      name: 'The name of the service.',
+      test: 'With `true`, a restore test is requested instead.',
+    }),
+    response: json<{ readonly node: string }>(),
+  },
+  reloadBackupKey: {
+    method: 'POST',
+    path: '/v1/backup-key',
+    summary: "Read this node's backup key again, and offer it to the other members; root only",
+    action: 'reload the backup key',
+    permission: 'root',
+    response: json<{ readonly revision?: number }>(),
+  },
   accessCopies: {
     method: 'POST',
     path: '/v1/copies',

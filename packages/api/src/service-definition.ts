@@ -60,7 +60,8 @@ export interface ServiceCommandRequest {
     | 'publish'
     | 'run'
     | 'replace-copy'
-    | 'rotate-password';
+    | 'rotate-password'
+    | 'restore';
   readonly name: string;
   /** For the status and the history. */
   readonly commandLine: string;
@@ -94,6 +95,8 @@ export interface ServiceCommandRequest {
   readonly from?: string;
   readonly to?: string;
   readonly device?: string;
+  /** For `restore`, which replaces the data: Unix time in milliseconds. The default is the latest state. */
+  readonly at?: number;
 }
 
 export interface ServicePlanRequest {
@@ -121,6 +124,7 @@ const commandSchema = strictObject({
     'replace-copy',
     'rotate-password',
     'restart',
+    'restore',
   ]),
   name: word,
   commandLine: Type.String({ minLength: 1, maxLength: 3000 }),
@@ -144,6 +148,7 @@ const commandSchema = strictObject({
   from: Type.Optional(word),
   to: Type.Optional(word),
   device: Type.Optional(word),
+  at: Type.Optional(Type.Integer({ minimum: 0, maximum: 8e15 })),
 });
 
 /** A stack file has at most as many services. */

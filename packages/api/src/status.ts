@@ -2,6 +2,7 @@
 import type { JobRow } from './jobs.ts';
 import type { InstanceReachability, Procedure, Replication, ServicePart } from '@systole/cib';
 import type { AvailabilityRecord, Period } from './availability.ts';
+import type { BackupRow } from './backups.ts';
 import type { ConsoleNotice } from './console-notice.ts';
 import type { Incident } from './incident.ts';
 import type { InputRow, StoredInput } from './inputs.ts';
@@ -109,6 +110,8 @@ export interface StatusReport {
   readonly certificates?: readonly CertificateRow[];
   /** The scheduled jobs and timer units, with their latest runs. Absent if there are none. */
   readonly jobs?: readonly JobRow[];
+  /** The services that have backups. Absent if there are none. */
+  readonly backups?: readonly BackupRow[];
   /** The clones that restart one node at a time. Absent if there are none. */
   readonly hotStandbys?: readonly string[];
   /** Those among them that have outdated instances. Absent if there are none. */
@@ -630,6 +633,8 @@ export interface GatheredPart {
   readonly takeover?: TakeoverFacts;
   readonly service?: ServiceSurvey;
   readonly replicationLogin?: ReplicationLogin;
+  /** The text of the backup key's file. */
+  readonly backupKey?: string;
   readonly reload?: ReloadResult;
   readonly versionPart?: VersionPart;
   readonly remote?: RemoteReach;

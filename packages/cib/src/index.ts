@@ -172,6 +172,7 @@ export { insteadOfOption, presentOptionName } from './xml/upgrade.ts';
 export { escapeXml, type Output as XmlOutput, writeXml } from './xml/writer.ts';
 export { checkXPath, selectNodes } from './xml/xpath.ts';
 export { clusterStopAttribute, requestsClusterStop } from './configuration/cluster-stop.ts';
+export * from './configuration/backups.ts';
 export * from './configuration/jobs.ts';
 export * from '@systole/ra/copy-record';
 export { configuredValues, namesInConfiguration, recordInConfiguration } from './copies/configuration-form.ts';

@@ -50,6 +50,12 @@ export class TaskRunner {
     return JSON.parse(await this.#run(lock, { name: 'database-prepare', input }, timeoutMs, signal)) as Prepared;
   }
 
+  /** Runs a task of the backups. Those with the same lock take turns. @throws Error with the task's message. */
+  async backUp(task: Task, lock: string, timeoutMs: number, signal: AbortSignal): Promise<unknown> {
+    const prefix = ['flock', '--no-fork', join(this.#places.run, `backup-${lock}.lock`)];
+    return JSON.parse(await this.#run(prefix, task, timeoutMs, signal));
+  }
+
   /** Input and output use pipes, because they may contain secrets. */
   async #run(prefix: readonly string[], task: Task, timeout: number, signal?: AbortSignal): Promise<string> {
     const { packages, socket, state } = this.#places;

@@ -2,7 +2,7 @@
 import process from 'node:process';
 import { json } from 'node:stream/consumers';
 import { Client } from '@systole/api/client';
-import { isDatabaseTask, isVersionTask, isVolumeTask, type Task } from '@systole/procedures/task';
+import { isBackupTask, isDatabaseTask, isVersionTask, isVolumeTask, type Task } from '@systole/procedures/task';
 import { removeSharedState } from './databases/shared-state.ts';
 import { runDatabaseTask } from './databases/tasks.ts';
 import { runTask } from './postgresql/tasks.ts';
@@ -23,6 +23,7 @@ function run(): unknown {
   // What an earlier database of this name has left must not replace the settings that this setup has checked.
   if (task.name === 'postgresql-stop') removeSharedState(task.input.resource);
   const host = { client: new Client(socketTransport(socket)), state };
+  if (isBackupTask(task)) return import('./backups/tasks.ts').then(({ runBackupTask }) => runBackupTask(task, host));
   return isDatabaseTask(task) ? runDatabaseTask(task, host) : runTask(task, host);
 }
 

@@ -7,6 +7,7 @@ import type {
   Release,
   StorageSurveyRequest,
 } from '@systole/api';
+import type { BackupTaskInputs } from './backup-task.ts';
 import type { DatabaseTaskInputs, Verdict } from './database-task.ts';
 
 export type { Verdict };
@@ -158,7 +159,7 @@ export interface ReleaseCommand extends VersionOf {
   readonly healthCheck: string;
 }
 
-interface TaskInputs extends DatabaseTaskInputs {
+interface TaskInputs extends BackupTaskInputs, DatabaseTaskInputs {
   readonly 'version-create': NewFiles;
   readonly 'version-kept': Pick<VersionOf, 'version'>;
   readonly 'version-rehearse': FilesInstallation;
@@ -204,3 +205,7 @@ export const isVolumeTask = (task: Task): task is VolumeTask => task.name.starts
 export type VersionTask = Extract<Task, { readonly name: `version-${string}` }>;
 
 export const isVersionTask = (task: Task): task is VersionTask => task.name.startsWith('version-');
+
+export type BackupTask = Extract<Task, { readonly name: `backup-${string}` }>;
+
+export const isBackupTask = (task: Task): task is BackupTask => task.name.startsWith('backup-');

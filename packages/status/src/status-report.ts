@@ -24,6 +24,7 @@ import { withPartNames } from '@systole/diagnostics/findings/part-names';
 import { defined, printable, sh } from '@systole/kernel';
 import { version } from '@systole/kernel/version';
 import { type ClusterState, hotStandbysIn, impairedStandbysIn, readClusterState, reportRolls } from '@systole/pe';
+import { backupRows } from '@systole/services/backups/rows';
 import { jobRows } from '@systole/services/jobs/job-rows';
 import { alertFailures } from './alert-failures.ts';
 import { changesRefused } from './disk-problems.ts';
@@ -213,6 +214,7 @@ export function statusReport(
   const alerts = alertFailures(node.alertResults);
   const outdated = outdatedCopies(cib.configuration);
   const jobs = jobRows(cib, resources, wall());
+  const backups = backupRows(cib, wall());
   const lockspaces = lockspaceRows(node, now());
   return {
     format: 'systole-status/1',
@@ -253,6 +255,7 @@ export function statusReport(
     ...(outdated.length === 0 ? {} : { outdatedCopies: outdated }),
     ...serviceVersions(cib),
     ...(jobs.length === 0 ? {} : { jobs }),
+    ...(backups.length === 0 ? {} : { backups }),
     ...(lockspaces.length === 0 ? {} : { lockspaces }),
     ...defined({ modes }),
     transition: {

@@ -3,6 +3,7 @@ import { recoveryClass, servicesOfConfiguration, interruptedOnceIn, versionsOf }
 import { unitServices } from '@systole/diagnostics/findings/service-units';
 import { inspectUnits } from '@systole/diagnostics/findings/unit-facts';
 import { unitHazards } from '@systole/diagnostics/findings/unit-hazards';
+import { backupTargets, heldServices } from '@systole/services/backups/targets';
 import { serviceData } from '@systole/services/state/service-data';
 import { LocalStandbyChecks } from '../../../packages/daemon/src/host/readiness/local-standby-checks.ts';
 import { configured } from '../../../packages/diagnostics/test/support.ts';
@@ -153,6 +154,25 @@ export const resourceMetaEffects: Effects = {
     ['n3'],
     (setting) => configuredServices(configured(web(meta(setting)))).find(({ id }) => id === 'web')?.uncheckedOn,
   ),
+  backup: effect(
+    '/mnt/b',
+    undefined,
+    '/mnt/b',
+    (setting) => backupTargets(configured(web(meta(setting))))[0]?.location,
+  ),
+  'backup-keep': effect(
+    '1h',
+    14 * 86_400_000,
+    3_600_000,
+    (setting) => backupTargets(configured(web(meta(`backup=/mnt/b ${setting}`))))[0]?.keepMs,
+  ),
+  'backup-paths': effect(
+    '/srv',
+    [],
+    ['/srv'],
+    (setting) => backupTargets(configured(web(meta(`backup=/mnt/b ${setting}`))))[0]?.paths,
+  ),
+  'systole-awaiting-restore': effect('true', [], ['web'], (setting) => heldServices(configured(web(meta(setting))))),
   'systole-files': effect('/etc/web', undefined, { files: version }, (setting) =>
     versionsOf(configured(web(meta(`systole-files-version=${version} ${setting}`)))).get('web'),
   ),

@@ -1,5 +1,6 @@
 /** The facts that the daemons publish in transient node attributes. `published-facts.ts` writes and reads them. */
 import { formatLeases, type Lease, parseLeases } from '../model/leases.ts';
+import type { BackupReport } from './backups.ts';
 import type { PresentedCertificate } from './certificates.ts';
 import { type FactSchema, fields, flag, json, text, time } from './fact-schemas.ts';
 import { type AddressHold, type LinkProblem, linkProblemKinds } from './floating-addresses.ts';
@@ -84,6 +85,12 @@ const isPreparationReport = ({ moment, databases = [], problem = '', settings }:
   isListOf(databases, 'string') &&
   (settings === undefined || [settings.pending, settings.lowered].every((names) => isListOf(names, 'string')));
 
+const isBackupReport = ({ location, periods, problem = '' }: BackupReport): boolean =>
+  isListOf([location, problem], 'string') && periods.every(({ from, to }) => isListOf([from, to], 'number'));
+
+const areLocationProblems = (all: readonly { readonly location: string; readonly problem: string }[]): boolean =>
+  all.every(({ location, problem }) => isListOf([location, problem], 'string'));
+
 /** A node without anything to report has no attribute. */
 export const nodeFacts = {
   /** The interface of a floating address cannot serve it. */
@@ -123,6 +130,8 @@ export const nodeFacts = {
   unfit: { name: '#unfit-', schema: text, alerts: 'resources' },
   /** A service presents a certificate that expires soon, or has expired. The DC sets it. */
   expiringCertificate: { name: '#expiring-certificate-', schema: text, alerts: 'resources' },
+  /** The problems of a service's backups. The DC sets it. */
+  backupProblem: { name: '#backup-problem-', schema: text, alerts: 'resources' },
   /** Why clients cannot reach the node's instance of a service. */
   unreachable: { name: '#unreachable-', schema: text, alerts: 'resources' },
 
@@ -139,6 +148,12 @@ export const nodeFacts = {
   unitsInUse: { name: '#units-in-use', schema: text },
   /** The node's server of a database may have the read address. */
   readRole: { name: '#read-role-', schema: text, replans: true },
+  /** What the node's latest upload has found in the backup location of a service. */
+  backup: { name: '#backups-', schema: json(isBackupReport) },
+  /** The revision of the node's backup key. */
+  backupKey: { name: '#backup-key', schema: time },
+  /** On the DC: the backup locations in which it cannot save the configuration. */
+  clusterBackup: { name: '#cluster-backup', schema: json(areLocationProblems, 'list') },
   /** What only the node itself can know about its ability to take over. */
   readiness: { name: '#readiness', schema: json(isReadiness, 'short lists') },
   /** On the DC: the result of the latest standby checks. */

@@ -192,6 +192,13 @@ export const resourceMeta = {
     default: 'false',
     help: "This floating IP address is a database's read-ip. It has no influence on the resources that it is colocated with",
   },
+  backup: { type: text, help: 'The location of the backups of a service: a directory, or s3://BUCKET/PREFIX' },
+  'backup-keep': { type: text, help: 'How far back a service can be restored; 14 days if it is not set' },
+  'backup-paths': { type: text, help: 'The directories to back up, for a service that is not a database' },
+  'systole-awaiting-restore': {
+    type: text,
+    help: 'The service is stopped until "systole restore LOCATION" has restored its data',
+  },
   'systole-defaults': {
     type: text,
     help: "The timeouts and the files that the service commands have found for a service's program. Editing it does not change the service",

@@ -19,7 +19,7 @@ export const taskGroups: readonly TaskGroup[] = [
   group(
     'Keep data',
     'postgresql setup, mariadb setup, redis setup, service promote, service rejoin, service verify, service replace-disk, ' +
-      'service replace-node, service rotate-password, backup, restore',
+      'service replace-node, service rotate-password, service backup, service restore, backup-key, backup, restore',
   ),
   group(
     'See what is happening',

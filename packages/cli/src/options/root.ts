@@ -3,6 +3,7 @@
 export const statusOptions = [['--watch', 'refresh the output continuously until interrupted']] as const;
 
 export const restoreOptions = [
+  ['--key FILE', 'for a location: the file of "backup-key" (default: that of this node)'],
   ['--node NAME', 'the node that this machine becomes (default: the short host name)'],
   ['--address ADDRESS', "this machine's address on each link, separated by commas (default: detected)"],
   ['--peers A,B,…', 'the new addresses of all nodes on a unicast link; repeat it for each such link', 'repeatable'],
@@ -61,4 +62,11 @@ export const availabilityOptions = [
 
 export const applyOptions = [
   ['--prune', 'remove the services that the file omits, without asking; their data is kept'],
+] as const;
+
+export const backupKeyOptions = [
+  [
+    '--s3-credentials FILE',
+    'the login for S3, with aws_access_key_id, aws_secret_access_key, and optionally region and endpoint_url',
+  ],
 ] as const;

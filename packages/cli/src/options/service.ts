@@ -45,3 +45,11 @@ export const deployOptions = [
 export const verifyOptions = [
   ['--source NODE', 'the node whose copy is correct: if the copies differ, repair the other one'],
 ] as const;
+
+export const serviceBackupOptions = [['--test', 'test a restore of the latest backup instead']] as const;
+
+export const serviceRestoreOptions = [
+  ['--at TIME', "the time to restore to, in the cluster's time zone unless it has an offset (default: the latest)"],
+  ['--replace', "replace the service's data, instead of restoring a copy on this node"],
+  ['--discard', "stop and delete this node's copy"],
+] as const;

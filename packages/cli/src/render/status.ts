@@ -16,6 +16,7 @@ import { incidentHeadline } from '@systole/diagnostics/incidents/format';
 import { statusIncidents } from '@systole/diagnostics/incidents/incidents';
 import { formatSpan } from '@systole/diagnostics/text/time';
 import { counted, diagnosticText, listed, printableValues } from '@systole/kernel';
+import { describeBackups } from '@systole/services/backups/times';
 import { describeCounts } from './services.ts';
 import { table } from './table.ts';
 import { defaultColumns, wrap } from './wrap.ts';
@@ -165,7 +166,11 @@ const standbyRows = (resources: readonly ResourceRow[], service: string): readon
     .toSorted()
     .map((text) => ['', '', text]);
 
-function serviceLines({ services = [], resources, jobs = [] }: StatusReport, view: StatusView, paint: Paint): string {
+function serviceLines(
+  { services = [], resources, jobs = [], backups = [], timeZone = 'UTC' }: StatusReport,
+  view: StatusView,
+  paint: Paint,
+): string {
   if (services.length === 0) return '';
   const listsHealthy = view.isBrief !== true && services.length <= healthyLinesMax;
   const rows = services
@@ -188,6 +193,9 @@ function serviceLines({ services = [], resources, jobs = [] }: StatusReport, vie
       return [
         [name, paint(serviceStyles[state], state), notes.filter(Boolean).join('; ')],
         ...standbyRows(resources, name),
+        ...backups.flatMap((one) =>
+          one.service === name ? [['', '', `backup: ${describeBackups(one, timeZone)}`]] : [],
+        ),
       ];
     });
   const heading = `${paint('bold', 'Services')}: ${describeCounts(services)}`;

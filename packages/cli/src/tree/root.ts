@@ -25,6 +25,7 @@ import { optionsLevel, scripts } from './settings.ts';
 import { takeover } from './takeover.ts';
 import {
   applyOptions,
+  backupKeyOptions,
   availabilityOptions,
   explainOptions,
   restoreOptions,
@@ -161,22 +162,45 @@ export const root: Level = {
       answers: true,
       summary: "save the configuration, and this node's settings, keys and secrets, to one file",
       safety: 'read-only',
-      details: 'The file contains the cluster key and passwords. It can restore every node of the cluster.',
+      details:
+        'The file contains the cluster key and passwords. It can restore every node of the cluster. If anything would be missing ' +
+        'from it, the command fails and writes nothing, unless you use --force.',
       examples: ['systole backup /root/cluster.backup'],
       arguments: [one('FILE', 'file')],
       run: async (context, args) =>
         (await import('../commands/backup/backup.ts')).backup(context.withoutShadow(), args),
     },
     {
+      word: 'backup-key',
+      summary: "create the key of the services' backups, and write your copy of it",
+      safety: 'bypasses-daemon',
+      usage: ['FILE [--s3-credentials FILE]'],
+      details:
+        'Every member gets the key, as /etc/systole/backup.key. No backup can be restored without it, so keep FILE outside the cluster. ' +
+        'If the cluster has a key, the command writes that one, and changes only the login for S3.',
+      options: backupKeyOptions,
+      examples: ['systole backup-key /root/backup.key --s3-credentials /root/s3'],
+      arguments: [one('FILE', 'file'), any('OPTION', 'text')],
+      isRaw: true,
+      changesMachine: true,
+      needsCluster: true,
+      run: async (context, args) => (await import('../commands/backup/key.ts')).backupKey(context, args),
+    },
+    {
       word: 'restore',
       summary: 'restore a node or the configuration from a backup',
       safety: { simulatedAs: 'restore' },
-      usage: ['FILE [--node NAME] [--address ADDRESS] [--peers A,B,…] [--dir DIRECTORY]', 'FILE [--prune]'],
+      usage: [
+        'FILE [--node NAME] [--address ADDRESS] [--peers A,B,…] [--dir DIRECTORY]',
+        'FILE [--prune]',
+        'LOCATION [--key FILE] [OPTION …]',
+      ],
       details:
         'On a machine that is not a node yet, writes the settings, keys and secrets. On a running node, replaces the ' +
-        'cluster configuration. A damaged or newer backup is refused before anything is written.',
+        'cluster configuration. A damaged or newer backup is refused before anything is written. ' +
+        'From the backup location of services, a cluster without resources also gets their data.',
       options: restoreOptions,
-      examples: ['systole restore /root/cluster.backup'],
+      examples: ['systole restore /root/cluster.backup', 'systole restore s3://bucket/shop --key /root/backup.key'],
       arguments: [one('FILE', 'file'), any('OPTION', 'text')],
       isRaw: true,
       run: async (context, args) => (await import('../commands/backup/restore.ts')).restore(context, args),

@@ -2,7 +2,14 @@
 import { any, type Level, one, optional } from '../interpreter/command-tree.ts';
 import { logOptions } from '../options/resource-logs.ts';
 import { reloadOptions } from '../options/service-reload.ts';
-import { addOptions, deployOptions, setOptions, verifyOptions } from '../options/service.ts';
+import {
+  addOptions,
+  deployOptions,
+  serviceBackupOptions,
+  serviceRestoreOptions,
+  setOptions,
+  verifyOptions,
+} from '../options/service.ts';
 
 const change = () => import('../commands/service/change.ts');
 const operate = () => import('../commands/service/operate.ts');
@@ -318,6 +325,38 @@ export const service: Level = {
       examples: ['systole service rotate-password db'],
       arguments: [one('NAME', 'resource')],
       run: async (context, args) => (await change()).rotatePassword(context, args),
+    },
+    {
+      word: 'backup',
+      summary: "take a full backup of a service's data now, and wait for it",
+      safety: 'harmless',
+      needsCluster: true,
+      usage: ['NAME [--test]'],
+      details:
+        'The service needs the option --backup. The cluster also takes a full backup every day, and tests a restore every week.',
+      options: serviceBackupOptions,
+      examples: ['systole service backup db', 'systole service backup db --test'],
+      arguments: [one('NAME', 'resource'), any('OPTION', 'text')],
+      isRaw: true,
+      run: async (context, args) => (await import('../commands/service/backups.ts')).backup(context, args),
+    },
+    {
+      word: 'restore',
+      summary: "restore a service's data from its backups, as a copy or in place of the present data",
+      safety: 'override',
+      needsCluster: true,
+      usage: ['NAME [--at TIME] [--replace]', 'NAME --discard'],
+      details:
+        'A copy is restored on this node, which requires root. Its database server has only a Unix socket. --replace keeps the present ' +
+        'data, restarts the service and those that need it, and rebuilds the standbys. It asks for confirmation; without a terminal, it requires --force.',
+      options: serviceRestoreOptions,
+      examples: [
+        "systole service restore db --at '2027-03-01 13:59'",
+        "systole service restore db --at '2027-03-01 13:59' --replace",
+      ],
+      arguments: [one('NAME', 'resource'), any('OPTION', 'text')],
+      isRaw: true,
+      run: async (context, args) => (await import('../commands/service/backups.ts')).restore(context, args),
     },
     {
       word: 'abandon-data',

@@ -60,3 +60,15 @@ export function agentStateDirectory(): string {
   }
   return directory;
 }
+
+/** The command line that runs `systole` with this configuration file, from a checkout or from a build. */
+export function shellCommand(packages: string, configuration: string): readonly string[] {
+  const source = join(packages, 'cli', 'bin', 'systole.js');
+  return [
+    process.execPath,
+    '--',
+    existsSync(source) ? source : join(packages, '..', 'bin', 'systole'),
+    '--config',
+    configuration,
+  ];
+}

@@ -1,14 +1,16 @@
-/** Lets the DC send an alert when a job has a problem, a node is unfit for a service or a certificate expires, and another when that is over. */
+/** Lets the DC send an alert when a job or a backup has a problem, a node is unfit for a service or a certificate expires, and another when that is over. */
 import type { StatusFinding, StatusReport } from '@systole/api';
 import { attributesOn, factRequest, type FactRequest, type NodeFact, nodeFacts, readFacts } from '@systole/cib';
+import { backupFindings } from '@systole/diagnostics/findings/backups';
 import { jobFindings } from '@systole/diagnostics/findings/jobs';
 import { certificateFindings, installationFindings, isExpiring } from '@systole/diagnostics/findings/service-versions';
 import type { ClusterNode } from '@systole/node';
+import { backupRows } from '@systole/services/backups/rows';
 import type { PeriodicCheck } from './runtime/periodic-check.ts';
 
 const checkEveryMs = 3000;
 
-type Report = Pick<StatusReport, 'jobs' | 'resources' | 'versions' | 'certificates' | 'quorate'>;
+type Report = Pick<StatusReport, 'jobs' | 'backups' | 'resources' | 'versions' | 'certificates' | 'quorate'>;
 
 interface ReporterParts {
   readonly node: Pick<ClusterNode, 'self' | 'cib' | 'controller'>;
@@ -22,9 +24,10 @@ const serviceFacts = new Map<string, NodeFact<string>>([
   ['version.failed', nodeFacts.unfit],
   ['certificate.expiring', nodeFacts.expiringCertificate],
 ]);
-const facts = [nodeFacts.job, nodeFacts.interruptedJob, ...serviceFacts.values()];
+const facts = [nodeFacts.job, nodeFacts.backupProblem, nodeFacts.interruptedJob, ...serviceFacts.values()];
 
 function attributeOf({ code, about }: StatusFinding): string {
+  if (code.startsWith('backup.')) return `${nodeFacts.backupProblem.name}${about.resource}`;
   const fact = serviceFacts.get(code) ?? (code === 'job.interrupted' ? nodeFacts.interruptedJob : nodeFacts.job);
   return `${fact.name}${about.resource}`;
 }
@@ -36,7 +39,7 @@ function problemsIn(report: Report, now: number): ReadonlyMap<string, string> {
     ...certificateFindings(report, now, { namesNodes: false }),
   ].filter(({ code }) => serviceFacts.has(code));
   return new Map(
-    Map.groupBy([...jobFindings(report), ...ofServices], attributeOf)
+    Map.groupBy([...jobFindings(report), ...backupFindings(report), ...ofServices], attributeOf)
       .entries()
       .map(([name, found]) => [name, [...found.map(({ text }) => text), found[0]?.advice].join('; ')]),
   );
@@ -72,6 +75,7 @@ export function serviceReporter({ node, wall, report, publish }: ReporterParts):
   }
   // Without a sign of a problem, the status need not be computed.
   const isSuspect = (): boolean =>
+    backupRows(node.cib, wall()).some(({ problems }) => problems.length > 0) ||
     Object.values(node.cib.status.jobs ?? {}).some(
       ({ next = Infinity, runs }) =>
         next * 1000 < wall() || runs.slice(0, 2).some(({ result = 'succeeded' }) => result !== 'succeeded'),

@@ -18,6 +18,7 @@ import { postgresqlHandlers } from './routes/postgresql.ts';
 import { resilienceHandlers } from './routes/resilience.ts';
 import { serviceDefinitionHandlers } from './routes/service-definitions.ts';
 import { copiesHandlers } from './routes/copies.ts';
+import { backupHandlers } from './routes/backups.ts';
 import { jobHandlers } from './routes/jobs.ts';
 import { servicePlanHandlers } from './routes/service-plans.ts';
 import { serviceReloadHandlers } from './routes/service-reload.ts';
@@ -43,6 +44,7 @@ export function createApp(backend: Backend): App {
     ...resilienceHandlers(backend),
     ...postgresqlHandlers(),
     ...jobHandlers(backend),
+    ...backupHandlers(backend),
     ...copiesHandlers(backend),
     ...serviceReloadHandlers(),
     ...serviceVersionHandlers(backend),

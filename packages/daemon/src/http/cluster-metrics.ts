@@ -9,6 +9,8 @@ import { isFailureIgnored } from '@systole/diagnostics/findings/running';
 import { silenceOf } from '@systole/diagnostics/history/logged-outages';
 import {
   type EventRow,
+  backupProblemKinds,
+  type BackupRow,
   jobProblemKinds,
   type JobRow,
   type Resilience,
@@ -74,6 +76,7 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
   ]);
   const exportServices = serviceMetrics(gauge);
   const exportJobs = jobMetrics(gauge);
+  const exportBackups = backupMetrics(gauge);
   const exportReplicas = replicaMetrics(gauge);
   return async () => {
     const report = sources.isLeading() ? await sources.status() : undefined;
@@ -84,6 +87,7 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
       survives.set({ kind, name }, Number(isSurvived));
     exportServices(report?.services ?? []);
     exportJobs(report?.jobs ?? []);
+    exportBackups(report?.backups ?? []);
     exportReplicas(report?.resources ?? []);
     if (report !== undefined) {
       for (const { code, level, about } of (report.troubles ?? []).slice(0, findingsMax))
@@ -180,6 +184,28 @@ function jobMetrics(gauge: CreateGauge): (rows: readonly JobRow[]) => void {
       running.set(job, Number(runs[0] !== last));
       if (lastSuccessAt !== undefined) succeeded.set(job, lastSuccessAt);
       if (last?.endedAt !== undefined) duration.set(job, Math.max(0, last.endedAt - last.startedAt));
+    }
+  };
+}
+
+function backupMetrics(gauge: CreateGauge): (rows: readonly BackupRow[]) => void {
+  const kinds = backupProblemKinds.join(', ');
+  const problems = gauge('backup_problem', `1 for each problem of a service's backups: ${kinds}`, ['service', 'kind']);
+  const end = gauge(
+    'backup_restorable_until_timestamp_seconds',
+    'the latest time to which the service can be restored',
+    ['service'],
+  );
+  const taken = gauge('backup_last_success_timestamp_seconds', 'when the last full backup was complete', ['service']);
+  const tested = gauge('backup_last_test_timestamp_seconds', 'when a restore test last succeeded', ['service']);
+  return (rows) => {
+    for (const one of [problems, end, taken, tested]) one.reset();
+    for (const { service, periods, lastBackupAt = 0, lastTestAt = 0, problems: found } of rows) {
+      for (const kind of backupProblemKinds)
+        problems.set({ service, kind }, Number(found.some((one) => one.kind === kind)));
+      end.set({ service }, periods.at(-1)?.to ?? 0);
+      taken.set({ service }, lastBackupAt);
+      tested.set({ service }, lastTestAt);
     }
   };
 }

@@ -36,6 +36,8 @@ import { RestartChecks } from '../host/readiness/restart-checks.ts';
 import { UnitSupervisor } from '../host/readiness/unit-supervisor.ts';
 import { ReplicaReporter } from '../host/replica-reporter.ts';
 import { alertCheck, ResilienceReporter } from '../host/resilience-reporter.ts';
+import { BackupRunner } from '../host/backups/backup-runner.ts';
+import { BackupKeyKeeper } from '../host/backups/key-keeper.ts';
 import { runWhileNeeded } from '../host/runtime/periodic-check.ts';
 import { SiteService } from '../host/sites/site-service.ts';
 import { firstFullDirectory } from '../host/storage/run-space.ts';
@@ -110,6 +112,21 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     request: (request) => daemon.request(request),
     record: (...entry) => record('node', ...entry),
   });
+  const ofBackups: Pick<Backend, 'node' | 'request' | 'record'> = {
+    node,
+    request: (request) => daemon.request(request),
+    record: (...entry) => record('node', ...entry),
+  };
+  const backupKey = new BackupKeyKeeper(ofBackups);
+  const backups = new BackupRunner({
+    ...ofBackups,
+    timeZone,
+    now: () => daemon.now(),
+    wall: () => daemon.wall(),
+    site: { places: started.places, run: daemon.runCommand },
+    run: (...task) => started.tasks.backUp(...task),
+    shell: started.shell,
+  });
   const versions = await VersionHost.open({
     node,
     state: configuration.state,
@@ -128,6 +145,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
       return networkFile.clusterName;
     },
     answers,
+    reloadBackupKey: () => backupKey.reload(),
     createVersion: (request) => versions.create(request),
     services: { run: (...args) => serviceCommands.run(...args) },
     predict: (query, cib, present) => daemon.predict(query, cib, present),
@@ -293,6 +311,8 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     periodicStandbyCheck(backend, log),
     procedureReporter(backend),
     jobs.periodicCheck,
+    backups.periodicCheck,
+    backupKey.periodicCheck,
     serviceReporter({ node, wall: backend.wall, report: () => status.current(), publish: backend.request }),
     procedureDriver(backend, started.tasks, log),
     alertCheck(node, resilience),
@@ -327,6 +347,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   readiness.stop();
   stopChecks();
   jobs.close();
+  backups.close();
   addresses.stop();
   hostNames.resolver.close();
   site?.close();

@@ -30,7 +30,7 @@ import { quorumOn } from '@systole/status/disk-problems';
 import { nodeAddresses } from '@systole/status/membership';
 import type { DaemonConfiguration } from '../configuration/configuration.ts';
 import { readKeys, writeKeyRing } from '../configuration/key-file.ts';
-import { agentPlaces, agentStateDirectory, replicaPlaces, startAnnouncer } from '../host/agent-places.ts';
+import { agentPlaces, agentStateDirectory, replicaPlaces, shellCommand, startAnnouncer } from '../host/agent-places.ts';
 import { Answers } from '../host/answers/answers.ts';
 import { AvailabilityRecorder } from '../host/availability-recorder.ts';
 import { collect } from '../host/cluster-query/collector.ts';
@@ -405,6 +405,7 @@ export async function startNode(
   return {
     version,
     packages,
+    shell: shellCommand(packages, path),
     tasks,
     preparer,
     inventory,

@@ -174,6 +174,7 @@ export class OneNode {
           { name: 'n2', isMember: false },
         ],
       },
+      reloadBackupKey: () => Promise.resolve({}),
       createVersion: () => Promise.reject(new Error('this node stores no versions')),
       sessions: peers,
       signIn: new SignIn({

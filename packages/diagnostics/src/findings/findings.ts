@@ -23,6 +23,7 @@ import {
   quorumEndingFindings,
   watchdogFindings,
 } from './nodes.ts';
+import { backupFindings } from './backups.ts';
 import { jobFindings } from './jobs.ts';
 import { outdatedFindings } from './outdated-copies.ts';
 import { versionFindings } from './service-versions.ts';
@@ -90,6 +91,7 @@ export function collectFindings(
     ...outdatedFindings(report),
     ...versionFindings(report, now),
     ...jobFindings(report),
+    ...backupFindings(report),
     ...lockWaits(report),
     ...report.messages.map(({ level, text }) => ({ code: 'configuration.message', level, text, about: {}, cures: [] })),
     ...fencingFindings(report, now, facts),

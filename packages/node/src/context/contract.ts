@@ -144,6 +144,7 @@ export type ClusterQuery =
   | { readonly what: 'logs'; readonly resource: string; readonly lines: number; readonly isOnlyChecks?: true }
   | { readonly what: 'service'; readonly request: ServiceSurveyRequest }
   | { readonly what: 'replicationLogin'; readonly request: ReplicationLoginRequest }
+  | { readonly what: 'backupKey'; readonly node: string }
   | { readonly what: 'restartCheck'; readonly resource: string }
   | { readonly what: 'reload'; readonly request: ServiceReloadRequest }
   | { readonly what: 'version'; readonly request: VersionPartRequest }

@@ -35,6 +35,7 @@ export function readClusterQuery(question: unknown): ClusterQuery | undefined {
     const isSound = typeof resource === 'string' && Number.isInteger(count) && count >= 1 && count <= logLinesMax;
     return isSound ? { what, resource, lines: count, ...(isOnlyChecks === true && { isOnlyChecks }) } : undefined;
   }
+  if (what === 'backupKey') return typeof node === 'string' ? { what, node } : undefined;
   if (what === 'restartCheck') return typeof resource === 'string' ? { what, resource } : undefined;
   if (what === 'takeover') {
     const checked = checkRequest<TakeoverRequest>('takeover', { orders });

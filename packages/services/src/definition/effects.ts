@@ -193,6 +193,22 @@ const effects: { readonly [Key in Exclude<OptionKey, Structural | OfVolume>]: Ef
   'local-data': declaration('local-data'),
   'shared-data': declaration('shared-data'),
   'no-data': declaration('no-data'),
+  backup: {
+    write: (location, { kind }) => kind === 'service' && { meta: { backup: location } },
+    read: ({ top }) => metaOf(top, 'backup'),
+  },
+  'backup-keep': {
+    write: (duration, { kind }) => kind === 'service' && { meta: { 'backup-keep': duration } },
+    read: ({ top }) => durationText(durationMs(metaOf(top, 'backup-keep'))),
+  },
+  'backup-path': {
+    write: (paths, { kind }) =>
+      kind === 'service' && { meta: { 'backup-paths': paths?.map((path) => sh`${path}`).join(' ') } },
+    read: ({ top }) => {
+      const paths = metaOf(top, 'backup-paths');
+      return paths ? shellWords(paths) : undefined;
+    },
+  },
   // `resources.ts` combines it with the mounts that were found.
   'data-mount': { write: () => false },
   'data-from': {

@@ -20,6 +20,8 @@ export type OptionKind =
   | 'service'
   | 'address'
   | 'disk'
+  /** A directory or an S3 bucket. */
+  | 'location'
   | 'check'
   /** A list that the shell takes as one value, separated by spaces. */
   | 'words'
@@ -117,6 +119,7 @@ const table = {
       'compose',
       'stateless',
       'data',
+      'backup-path',
       'local-data',
       'shared-data',
       'no-data',
@@ -296,6 +299,28 @@ const table = {
     isList: true,
     requires: ['local-data', 'shared-data'],
     help: 'a mount point that holds its data, besides those that are found: it does not start, and a job does not run, unless that is mounted',
+  },
+  backup: {
+    kind: 'location',
+    value: 'LOCATION',
+    ifOmitted: 'no longer be backed up',
+    adds: ['backup'],
+    help: 'back up its data to s3://BUCKET/PREFIX, or to a directory on shared storage; a database can then be restored to any time',
+  },
+  'backup-keep': {
+    kind: 'duration',
+    value: 'DURATION',
+    minimumMs: 3_600_000,
+    requires: ['backup'],
+    ifOmitted: 'keep its backups for only 14 days',
+    help: 'how far back it can be restored (default: 14d)',
+  },
+  'backup-path': {
+    kind: 'path',
+    value: 'DIRECTORY',
+    isList: true,
+    requires: ['backup'],
+    help: 'a directory to back up (default: those of --data)',
   },
   needs: {
     kind: 'service',

@@ -3,6 +3,7 @@ import { isLoopback } from '@systole/cib';
 import { fail, formatDuration, nearest, ok, parseDuration, type Result } from '@systole/kernel';
 import { unitName } from '@systole/ra';
 import { parseHealthCheck } from '@systole/ra/health-check-attribute';
+import { parseLocation } from '../backups/location.ts';
 import { databaseKinds, hasOption } from '../databases/kinds.ts';
 import { settingProblems } from '../databases/settings.ts';
 import { isApplicationName } from '../preparation.ts';
@@ -78,6 +79,10 @@ const parsers: Readonly<Record<Exclude<OptionKind, 'flag' | 'switch' | 'variable
   words: ok,
   service: ok,
   path,
+  location: (text) => {
+    const parsed = parseLocation(text);
+    return parsed.ok ? ok(text.replace(/\/+$/, '')) : parsed;
+  },
   project: (text, row, source) => path(text.replace(/[^/]*\bcompose\.ya?ml$/, '') || '.', row, source),
   duration: (text, { minimumMs = 0 }) => {
     const ms = parseDuration(text);

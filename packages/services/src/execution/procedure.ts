@@ -24,6 +24,7 @@ import { describeService, summaryOf } from '../state/summary.ts';
 import type { ServiceMemory } from '../steps/memory.ts';
 import { plansOf, type RolloutPlan } from '../steps/rollout-plan.ts';
 import { awaitApplications } from './applications.ts';
+import { awaitFirstUpload } from './backups.ts';
 import { type Execution, host } from './host.ts';
 import { logOf } from './logs.ts';
 import { observe } from './observe.ts';
@@ -50,6 +51,7 @@ export function* runProcedure({ claim, report }: ProcedureWork, session: Session
   for (const text of [...copies, ...remarks]) yield* call('remark', text);
   if (report.standbys !== undefined) yield* awaitStandbys(name, report.standbys);
   if (session.plan.differences.some(({ option }) => option === flagOf('databases'))) yield* awaitApplications(name);
+  if (session.plan.differences.some(({ option }) => option === flagOf('backup'))) yield* awaitFirstUpload(name);
   const data = release && (yield* describeRelease(release, run.options.runId));
   try {
     if (touched !== undefined) yield* host('needFulfilled', touched, before);

@@ -39,6 +39,8 @@ export interface TimerReading {
 
 /** A method that fails throws. The step is then repeated. */
 export interface JobHost {
+  /** The default is the jobs that the operator has defined. */
+  jobs?(cib: Cib): readonly Job[];
   /** Undefined without quorum. */
   situation(resource: string): JobSituation | undefined;
   /** True once a quorum has stored the change. After false, it may still be applied. */
@@ -59,9 +61,15 @@ export interface JobHost {
 /** systemd fires a timer up to a minute late by default. This is less than `lateAfterS`, so that the wait is not reported. */
 const timerDelayS = 45;
 
+/** The cluster's own jobs, such as backups, have records under keys that no resource can have. */
+export const isOwnJob = (key: string): boolean => key.includes('#');
+
 /** The jobs, and the records of former ones. */
 export const jobResources = ({ configuration, status }: Cib): readonly string[] => [
-  ...new Set([...jobsOf(configuration).map(({ resource }) => resource), ...Object.keys(status.jobs ?? {})]),
+  ...new Set([
+    ...jobsOf(configuration).map(({ resource }) => resource),
+    ...Object.keys(status.jobs ?? {}).filter((key) => !isOwnJob(key)),
+  ]),
 ];
 
 class Tending {
@@ -182,7 +190,7 @@ class Tending {
 export function* tend(host: JobHost, resource: string, mayWatch = true): Steps {
   const seen = host.situation(resource);
   if (seen === undefined) return;
-  const job = jobsOf(seen.cib.configuration).find((one) => one.resource === resource);
+  const job = (host.jobs?.(seen.cib) ?? jobsOf(seen.cib.configuration)).find((one) => one.resource === resource);
   const record = jobRecordOf(seen.cib.status, resource);
   const step = nextStep(job, record, seen);
   if (step?.type === 'forget') yield* host.commit(recordChange(seen.cib, resource, record, undefined));

@@ -75,12 +75,20 @@ export interface PublishCommand extends Common {
   readonly reviewed?: Readonly<Record<string, string>>;
 }
 
+/** Replaces the data of the service with that of a backup. */
+export interface RestoreCommand extends Common {
+  readonly verb: 'restore';
+  /** Unix time in milliseconds. The default is the latest state. */
+  readonly at?: number;
+}
+
 export type ServiceCommand =
   | DefineCommand
   | SetCommand
   | ReplaceCommand
   | DeployCommand
   | PublishCommand
+  | RestoreCommand
   | (Common & { readonly verb: 'remove' | 'restart' | 'run' | 'rotate-password' });
 
 /** The next definition of the service. @throws SystoleError if the command cannot apply to the current one. */
@@ -114,6 +122,7 @@ export function turnKindOf(command: ServiceCommand, configuration: Configuration
       return command.release === undefined ? 'deploy' : 'service-release';
     case 'publish':
     case 'replace-copy':
+    case 'restore':
     case 'rotate-password':
       return `service-${command.verb}`;
     case 'remove':

@@ -7,6 +7,7 @@ import { databaseNamed } from '../definition/database.ts';
 import { definitionOf, loadService } from '../definition/stored.ts';
 import { requestRun } from '../jobs/request-run.ts';
 import { serviceNamed } from '../parts.ts';
+import { needBackupsPossible, planReplacement } from './backups.ts';
 import { requestOf, type ServiceCommand } from './command.ts';
 import { planDatabaseRestart } from './database-restart.ts';
 import { planRotation } from './database-rotation.ts';
@@ -60,6 +61,8 @@ function* planOf(planner: Planner, command: ServiceCommand): Planning<ServicePla
       return yield* planPublish(planner, command);
     case 'rotate-password':
       return planRotation(planner, command.name);
+    case 'restore':
+      return planReplacement(planner, command);
     case 'run':
       return planRun(planner, command.name);
     case 'add':
@@ -100,6 +103,11 @@ function planDefinition(planner: Planner, command: ServiceCommand): Planning<Ser
       settingsOf(wanted),
     );
   if (request === undefined) return planRemove(planner, name);
+  needBackupsPossible(
+    planner,
+    { ...request.definition, ...defined({ data: request.storage?.directories ?? request.definition.data }) },
+    existing?.loaded.current,
+  );
   const kind = kindOf(request.definition);
   return existing === undefined || verb === 'add'
     ? kind.add(planner, request)

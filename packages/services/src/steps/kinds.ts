@@ -6,6 +6,7 @@ import { type DatabaseRestart, databaseRestartSteps } from './database-restart.t
 import { type DatabaseChange, databaseSteps } from './databases.ts';
 import { formerSetupSteps } from './former-setups.ts';
 import { conversionSteps, encryptionSteps, type PairConversion, type PairEncryption } from './postgresql.ts';
+import { restoreSteps, type ServiceRestore } from './restore.ts';
 import type { RolloutPlan } from './rollout-plan.ts';
 import { withRollout } from './rollout.ts';
 import { type PasswordRotation, rotationSteps } from './rotation.ts';
@@ -44,6 +45,8 @@ function ownStepsOf(kind: string, input: unknown, holder: string): readonly Step
       return rotationSteps(input as PasswordRotation);
     case databaseRestartKind:
       return databaseRestartSteps(input as DatabaseRestart);
+    case 'service-restore':
+      return restoreSteps(input as ServiceRestore);
     case 'service-database':
       return databaseSteps(input as DatabaseChange);
     case 'service-add':
@@ -94,6 +97,8 @@ const subjectOf: Kinds['subjectOf'] = (kind, input) => {
       const { name, creation } = input as DatabaseChange;
       return { verb: creation === undefined ? 'set' : 'add', service: name };
     }
+    case 'service-restore':
+      return { verb: 'restore', service: (input as ServiceRestore).service.name };
     case 'service-replace-copy':
       return { verb: 'replace-disk', service: (input as CopyReplacement).volume.name };
     default:

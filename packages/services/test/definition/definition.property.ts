@@ -53,6 +53,7 @@ const samples: Readonly<Record<OptionKind, readonly unknown[]>> = {
   service: ['db', 'cache'],
   address: ['10.0.0.100', '10.0.0.100/24', '10.0.0.101', 'fd00::100'],
   disk: ['/dev/vdb'],
+  location: ['/mnt/back ups', 's3://bucket/shop'],
   check: ['http://localhost/', 'http://u:hunter2@localhost/?a=1', 'true'],
   words: [[], ['/etc/a'], ['/etc/a', '/etc/b']],
   variables: [{ A: '1' }, { A: "it's hunter2", B: '' }, { B: '$HOME', A: '1' }],
@@ -276,8 +277,10 @@ test('adopting a service changes none of its resources', async () => {
       const before = unstored(add(definition));
       expect(apply(before, definition)).toBe(before);
       expect(apply(before, loaded(before, 'web').current)).toBe(before);
+      // A job cannot have --fast-failover.
+      const option = definition.schedule === undefined ? { 'fast-failover': '1s' } : { 'run-timeout': '7s' };
       const change = (one: Configuration): Configuration =>
-        run(one, partialRequest('web', loaded(one, 'web').current, { 'fast-failover': '1s' }));
+        run(one, partialRequest('web', loaded(one, 'web').current, option));
       const after = change(before);
       expect(loaded(after, 'web').isStored).toBe(true);
       expect(behaviorOf(unstored(after))).toEqual(behaviorOf(unstored(change(add(definition)))));

@@ -6,6 +6,7 @@ import { cluster, edited, fence, present, volume as statements } from '../../../
 import { planRoll } from '../../src/steps/begin-deploy.ts';
 import type { DatabaseChange } from '../../src/steps/databases.ts';
 import { primaryHandover, standbyHandover } from '../../src/steps/postgresql.ts';
+import type { ServiceRestore } from '../../src/steps/restore.ts';
 import type { ServiceAddition, ServiceChange, ServiceRemoval } from '../../src/steps/steps.ts';
 import type { CopyReplacement } from '../../src/steps/volume-replacement.ts';
 import type { VolumeSetup } from '../../src/steps/volume-setup.ts';
@@ -139,6 +140,27 @@ const database: DatabaseChange = {
   ],
   change: { ...changeOf(empty), edits: [] },
 };
+const restore: ServiceRestore = {
+  restoration: {
+    id: '20270301T135900Z',
+    target: {
+      service: 'wiki',
+      kind: 'files',
+      location: '/mnt/backup',
+      keepMs: 1,
+      resource: 'wiki',
+      parameters: {},
+      paths: [],
+      mounts: [],
+    },
+  },
+  node: 'n1',
+  standbys: [],
+  addresses: [],
+  service: { name: 'wiki', primitives: ['wiki'] },
+  wasStopped: false,
+  dependents: [],
+};
 const onPrimary = { ...member, primary: 'n1' };
 
 export const samples: readonly Sample[] = [
@@ -160,5 +182,6 @@ export const samples: readonly Sample[] = [
     cib: withAgents(pair),
     input: { service: 'store', resource: 'db', from: { used: 'a', accepted: 'initial' }, to: 'b' },
   },
+  { kind: 'service-restore', cib: plain, input: restore },
   { kind: 'postgresql-encrypt', cib: withAgents(pair), input: { ...onPrimary, before: null } },
 ];

@@ -9,7 +9,11 @@ import { restoredNote } from '@systole/api';
 import { allPrimitives, type Cib, isEqual, type Json } from '@systole/cib';
 import { migrateCopies } from '@systole/cib/migrations';
 import { renderPlan } from '@systole/diagnostics/decision/plan';
-import { SystoleError } from '@systole/kernel';
+import { listed, SystoleError } from '@systole/kernel';
+import { replaceFile } from '@systole/linux/system/replace-file';
+import { loadCluster } from '@systole/machine/backups/cluster';
+import { type BackupKey, formatKey, keyFilePath, readKey } from '@systole/machine/backups/key-file';
+import { heldServices } from '@systole/services/backups/targets';
 import { parse } from 'yaml';
 import { commit, wantedOfFile } from '../../shell/change.ts';
 import { readCibXml } from '../../shell/cib-xml.ts';
@@ -25,6 +29,14 @@ import { checkNodeFile } from '../cluster/check-node-file.ts';
 import { remainingSteps } from '../cluster/cluster-settings.ts';
 import { configurationAfter, withLiveProtections } from '../cib/import.ts';
 import { type ArchivedEntry, type Backup, type Ownership, unpackBackup } from './archive.ts';
+import { announce } from '../service/command.ts';
+import {
+  isLocation,
+  refuseWhileWritten,
+  restoreHeldServices,
+  startRestoredNode,
+  withHeldServices,
+} from './from-location.ts';
 import { misplacedError, misplacedServices, withStopped } from './misplaced-data.ts';
 import { refuseBesideOldCluster } from './old-cluster.ts';
 import { restoreOwnership } from './ownership.ts';
@@ -46,17 +58,45 @@ export async function restore(context: Context, args: readonly string[]): Promis
   const [file, extra] = positionals;
   if (file === undefined || extra !== undefined)
     throw new UsageError('restore: expected one backup file', '  usage: systole restore FILE [--node NAME]');
-  const backup = unpackBackup(readBytes(file), file);
+  if (isLocation(file) && values.key === undefined && !existsSync(keyFilePath))
+    throw new UsageError('restore: a location requires --key with the file that "systole backup-key" has written');
+  const key = isLocation(file) ? readKey(values.key) : undefined;
+  const backup = unpackBackup(
+    key === undefined ? readBytes(file) : await loadCluster(file.startsWith('s3://') ? file : resolve(file), key),
+    file,
+  );
   const { cib } = readCibXml(backup.configuration, file);
   const path = values.dir === undefined ? nodeFilePath(context) : resolve(values.dir, 'systole.yaml');
-  if (!existsSync(path)) return restoreMachine(context, backup, path, values, file);
-  if (Object.keys(values).some((name) => name !== 'test' && name !== 'prune'))
+  // From a location, one command on each machine is the whole recovery.
+  const isWhole = key !== undefined && values.dir === undefined && values.test !== true && !context.options.isDryRun;
+  if (!existsSync(path)) {
+    const { facts, text, steps } = restoreMachine(context, backup, path, values, file);
+    if (!isWhole) return context.answer(facts, text + remainingSteps(steps));
+    // The login for S3 may have changed since the backup.
+    if (!existsSync(keyFilePath) || readKey().revision < key.revision)
+      await replaceFile(keyFilePath, formatKey(key), 0o600);
+    announce(context, text);
+    const missing = await startRestoredNode(context, backup.nodes);
+    if (missing.length === 0)
+      return await restoreConfiguration(context, backup, cib, file, { key, isShared: true }).catch((error: unknown) => {
+        if (!(error instanceof SystoleError) || error.code !== 'conflict') throw error;
+        leaveToOther(context);
+      });
+    const next = [
+      `Run this restore on ${listed(missing)}. The last machine restores the services; if it is lost, repeat the command here`,
+    ];
+    return context.answer({ ...facts, nextSteps: next }, `The daemon is running.${remainingSteps(next)}`);
+  }
+  if (Object.keys(values).some((name) => !['test', 'prune', 'key'].includes(name)))
     throw new SystoleError(
       'refused',
       `${path} already exists, so this machine is a node; to restore the configuration, omit the options`,
     );
-  await restoreConfiguration(context, backup, cib, file, values);
+  await restoreConfiguration(context, backup, cib, file, { ...values, key });
 }
+
+const leaveToOther = (context: Context): void =>
+  context.answer({ changed: false }, 'Another node is restoring the services.');
 
 interface WrittenSettings {
   readonly state?: string;
@@ -108,7 +148,19 @@ function writeAll(context: Context, backup: Backup, directory: string, files: re
   }
 }
 
-function restoreMachine(context: Context, backup: Backup, path: string, given: MachineOptions, file: string): void {
+interface RestoredMachine {
+  readonly facts: Readonly<Record<string, unknown>>;
+  readonly text: string;
+  readonly steps: readonly string[];
+}
+
+function restoreMachine(
+  context: Context,
+  backup: Backup,
+  path: string,
+  given: MachineOptions,
+  file: string,
+): RestoredMachine {
   const { nodes } = backup;
   const isTest = given.test === true;
   const cluster = isTest ? testClusterName(backup.cluster) : backup.cluster;
@@ -144,7 +196,8 @@ function restoreMachine(context: Context, backup: Backup, path: string, given: M
   const missing = files.filter((one) => !existsSync(one.path));
   const paths = [...missing.map((one) => one.path), path];
   const facts = { cluster, node, createdAt: backup.createdAt, files: paths };
-  if (context.options.isDryRun) return context.answer(facts, `would write:\n  ${paths.join('\n  ')}\n\n${settings}`);
+  if (context.options.isDryRun)
+    return { facts, text: `would write:\n  ${paths.join('\n  ')}\n\n${settings}`, steps: [] };
   writeAll(context, backup, directory, missing);
   try {
     mkdirSync(directory, { recursive: true, mode: 0o755 });
@@ -167,12 +220,13 @@ function restoreMachine(context: Context, backup: Backup, path: string, given: M
       : ['On the arbiter, run: systemctl restart systole-arbiter']),
     ...(others.length === 0 ? [] : [`Run this restore on ${others.join(', ')}, unless you already have`]),
     'On every node, run: systole cluster enable && systole cluster start',
-    `When all nodes are online and the services' data is in place, run this on one node: systole --wait restore ${isTest ? '--test ' : ''}${file}`,
+    `When all nodes are online${isLocation(file) ? '' : " and the services' data is in place"}, run this on one node: systole --wait restore ${isTest ? '--test ' : ''}${file}`,
   ];
-  context.answer(
-    { ...facts, nextSteps: steps },
-    `This machine is now node ${node} of cluster ${cluster}, from the backup of ${backup.createdAt}.${remainingSteps(steps)}`,
-  );
+  return {
+    facts: { ...facts, nextSteps: steps },
+    text: `This machine is now node ${node} of cluster ${cluster}, from the backup of ${backup.createdAt}.`,
+    steps,
+  };
 }
 
 async function restoreConfiguration(
@@ -183,7 +237,15 @@ async function restoreConfiguration(
   {
     test: expectsTest = false,
     prune = false,
-  }: { readonly test?: boolean | undefined; readonly prune?: boolean | undefined },
+    key,
+    isShared = false,
+  }: {
+    /** The other machines may be running the same command, and only one must continue. */
+    readonly isShared?: boolean;
+    readonly key: BackupKey | undefined;
+    readonly test?: boolean | undefined;
+    readonly prune?: boolean | undefined;
+  },
 ): Promise<void> {
   const status = await context.client.status();
   const { cluster, quorate } = status;
@@ -203,19 +265,30 @@ async function restoreConfiguration(
   // The backup may predate the removal of a member, which must not get its vote back.
   const live = await context.client.cib();
   const isRebuilt = live.configuration.resources.length === 0;
+  const bringsData = key !== undefined && !isTest;
+  if (isShared && !isRebuilt) return leaveToOther(context);
+  if (bringsData && !isDryRun && heldServices(live.configuration).length > 0) {
+    const restored = await restoreHeldServices(context, file);
+    return context.answer({ restored }, `restored the data of ${listed(restored)}`);
+  }
   if (isRebuilt && !isTest && !isForced) await refuseBesideOldCluster(context, status, cib.configuration);
+  if (isRebuilt && bringsData && !isForced) await refuseWhileWritten(context, cib.configuration, key);
   const isKnown = (name: string): boolean => live.configuration.nodes.some((node) => node.name === name);
   const nodes = cib.configuration.nodes.filter(({ name, type }) => type === 'remote' || isKnown(name));
   for (const { name } of cib.configuration.nodes.filter((one) => !nodes.includes(one)))
     context.remark(`warning: ${name} is in the backup, but is not a node now; to add it: systole cluster add ${name}`);
   const { configuration, copies } = migrateCopies({ ...cib.configuration, nodes }, backup.copies);
-  const given = { ...cib, configuration };
+  const given = {
+    ...cib,
+    configuration: isRebuilt && bringsData ? withHeldServices(context, configuration) : configuration,
+  };
   // On a terminal, the operator confirms the plan below.
   const mayPrune = prune || (context.terminal.isInteractive && !isForced);
   const merged = await configurationAfter(context, isRebuilt ? given : await withLiveProtections(context, given), {
     mayPrune,
   });
   if (merged === undefined) return;
+  if (isShared && merged.live.configuration.resources.length > 0) return leaveToOther(context);
   const misplaced = isTest ? [] : await misplacedServices(context, status, merged.cib.configuration);
   const stopped = { ...merged.cib, configuration: withStopped(merged.cib.configuration, misplaced) };
   const after = { ...merged, cib: withRestoredCopies(merged.live, stopped, copies) };
@@ -232,17 +305,18 @@ async function restoreConfiguration(
   }
   if (!isDryRun) await restoreVersions(context, backup);
   // Whatever depends on a misplaced service stays down, and its error says why.
-  const wanted = misplaced.length === 0 ? wantedOfFile(context, after.cib) : undefined;
+  const wanted = misplaced.length === 0 && !(isRebuilt && bringsData) ? wantedOfFile(context, after.cib) : undefined;
   const committed = await commit(context, `restore ${file}`, after.live, after.cib, wanted, 'import');
   if (misplaced.length > 0 && !isDryRun) throw misplacedError(misplaced);
   if (committed === undefined) return;
+  const restored = bringsData ? await restoreHeldServices(context, file) : [];
   if (isTest) context.remark('this test cluster has no fence devices, alerts or tickets, and starts no resources');
   const steps =
     isRebuilt && allPrimitives(cib.configuration.resources).some(({ agent }) => agent?.class === 'stonith')
       ? ['Make sure that the fence devices control these machines and not the old ones: systole stonith verify']
       : [];
   context.answer(
-    { version: committed.version, nextSteps: steps },
-    `restored the configuration of ${backup.createdAt} as ${committed.version}${remainingSteps(steps)}`,
+    { version: committed.version, ...(bringsData && { restored }), nextSteps: steps },
+    `restored the configuration of ${backup.createdAt} as ${committed.version}${restored.length === 0 ? '' : `, and the data of ${listed(restored)}`}${remainingSteps(steps)}`,
   );
 }

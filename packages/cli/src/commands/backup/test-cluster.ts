@@ -3,6 +3,8 @@ import { createHmac } from 'node:crypto';
 import { type Configuration, fenceDevicesIn, withClusterOptions } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
+import { backupTargets } from '@systole/services/backups/targets';
+import { assign } from '@systole/services/definition/draft-edits';
 import { parseDocument } from 'yaml';
 
 const suffix = '-restore-test';
@@ -46,6 +48,8 @@ export function testConfiguration(configuration: Configuration): Configuration {
   const tickets = constraints.filter(({ kind }) => kind === 'ticket');
   const draft = new Draft(configuration);
   draft.remove([...tickets, ...configuration.alerts, ...devices].map(({ id }) => id));
+  // It must not write to the original's backup location.
+  for (const { service } of backupTargets(configuration)) assign(draft, service, 'meta', 'backup', undefined);
   return withClusterOptions(
     { ...draft.finish(), fencingLevels: [] },
     {

@@ -2,7 +2,7 @@
  * `systole cluster health`: the status findings, followed by every check of the set-up. It fails if the status or the configuration has
  * an error, or if the cluster would not survive the loss of a node.
  */
-import type { Finding, Resilience } from '@systole/api';
+import type { Finding, Resilience, StatusReport } from '@systole/api';
 import { describeUnhealthy } from '@systole/api/service-rows';
 import { allPrimitives, type Configuration, fenceDevicesIn, isAddressAgent } from '@systole/cib';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
@@ -10,6 +10,7 @@ import { formatStatusFinding } from '@systole/diagnostics/findings/format';
 import { isInformational } from '@systole/diagnostics/findings/unit-hazards';
 import { isUntestedNote } from '@systole/diagnostics/findings/unreachable-services';
 import { formatDiagnostic, listed, printable, sh, SystoleError } from '@systole/kernel';
+import { preparedDatabases } from '@systole/services/preparation';
 import { configurationFindings } from '../../editing/verify-findings.ts';
 import { clusterHazards } from '../../host/unit-hazards.ts';
 import type { Context } from '../../shell/context.ts';
@@ -37,11 +38,37 @@ export async function health(context: Context): Promise<number> {
     ...units.map((text) => `warning: ${text}`),
     ...without(Object.values(setup).flat(), [...troubles, ...findings, ...hazards]).map(formatDiagnostic),
   ];
+  const unsaved = withoutBackups(report, cib.configuration);
+  if (unsaved.length > 0)
+    context.remark(
+      `note: the cluster takes no backups of the data of ${listed(unsaved)}; to turn them on: systole service set NAME --backup LOCATION`,
+    );
   const output = [...notes.map(formatStatusFinding), healthReport(lines, machine)].join('\n');
-  context.answer({ troubles, findings, machine: [...units, ...machine], ...setup }, output);
+  context.answer(
+    {
+      troubles,
+      findings,
+      machine: [...units, ...machine],
+      ...setup,
+      ...(unsaved.length > 0 && { withoutBackups: unsaved }),
+    },
+    output,
+  );
   return [...troubles, ...findings, ...setup.weakPoints].some(({ level }) => level === 'error')
     ? exitStatus.failed
     : exitStatus.done;
+}
+
+function withoutBackups(
+  { services = [], backups = [] }: StatusReport,
+  configuration: Configuration,
+): readonly string[] {
+  const databases = preparedDatabases(configuration).map(({ service }) => service);
+  return services
+    .filter(
+      ({ name, data }) => databases.includes(name) || ['replicated', 'local', 'shared'].includes(data?.storage ?? ''),
+    )
+    .flatMap(({ name }) => (backups.some(({ service }) => service === name) ? [] : name));
 }
 
 /** Scripts search for "Cluster is healthy", so it appears only if there is no problem to report. */

@@ -2,6 +2,7 @@
 import type { ServiceClients, ServiceData, VersionRow } from '@systole/api';
 import { copyRecordOf, describeCopies, type Configuration, type ServiceParts } from '@systole/cib';
 import { defined } from '@systole/kernel';
+import { describeBackups } from '@systole/services/backups/times';
 import { readOptions } from '@systole/services/definition/adoption';
 import { shownWords, withoutSecrets, wordsOf } from '@systole/services/definition/differences';
 import { layoutOf, metaOf } from '@systole/services/definition/layout';
@@ -84,6 +85,7 @@ export async function show(context: Context, name: string): Promise<void> {
   const report = await context.client.status();
   const versions = report.versions?.filter((one) => one.service === name);
   const jobs = report.jobs?.filter((one) => one.service === name) ?? [];
+  const backups = report.backups?.find((one) => one.service === name);
   const { data, clients, failover } = report.services?.find((one) => one.name === name) ?? {};
   const { directories = [], copies = [], sizeMib, port, encrypt = false, strict = false } = service.volume ?? {};
   const database = recordedDatabases(configuration).find((one) => one.name === name);
@@ -98,7 +100,7 @@ export async function show(context: Context, name: string): Promise<void> {
     }),
     resources: service.ids,
     ...(jobs.length > 0 && { jobs }),
-    ...defined({ storage: data, copies: record, clients, versions, lastOutcome }),
+    ...defined({ storage: data, copies: record, clients, versions, backups, lastOutcome }),
   };
   const rows = [
     ['service', name],
@@ -109,6 +111,7 @@ export async function show(context: Context, name: string): Promise<void> {
     ...versionRows(versions ?? []),
     ...storageRows(service, data),
     ...(record === undefined ? [] : [['copies', describeCopies(record)]]),
+    ...(backups === undefined ? [] : [['backups', describeBackups(backups, clusterTimeZone())]]),
     ...clientRows(clients),
     ...outcomeRows(lastOutcome),
     ...(failover === undefined

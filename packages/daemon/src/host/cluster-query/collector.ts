@@ -22,6 +22,7 @@ import { earlierConfigurations } from '@systole/cib';
 import { eventFilter } from '@systole/diagnostics/history/topics';
 import { defined, type Instant } from '@systole/kernel';
 import { runFile } from '@systole/machine/system/run-file';
+import { readKeyText } from '@systole/machine/backups/key-file';
 import type { TaskRunner } from '@systole/machine/task-runner';
 import { type ClusterNode, isActiveOnlyElsewhere, partCharactersMax, type ClusterQuery } from '@systole/node';
 import { withoutLongestFileList } from '@systole/status/standby/shorten-report';
@@ -155,6 +156,8 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
         (error: unknown) => pack({ problem: (error as Error).message }),
       );
     }
+    case 'backupKey':
+      return await pack(question.node === parts.node.self ? defined({ backupKey: await readKeyText() }) : {});
     case 'restartCheck':
       return await pack(
         defined({

@@ -52,6 +52,8 @@ export interface Backend extends StatusSources {
   readonly answers: Pick<Answers, 'ask' | 'askHistory' | 'askTool' | 'plan' | 'tryRequest'>;
   /** Stores a new version of a service's files or release. @throws SystoleError with the reason for a refusal. */
   readonly createVersion: (request: NewVersionRequest) => Promise<NewVersion>;
+  /** Reads the file of the backup key again. @throws SystoleError if it is invalid. */
+  readonly reloadBackupKey: () => Promise<{ readonly revision?: number }>;
   /** Executes a `service` command for the API or the console. */
   readonly services: {
     readonly run: (

@@ -189,6 +189,7 @@ export class CallerAccess {
           versions: report.versions?.filter(({ service, node }) => isKnown(service) && nodes.has(node)),
           certificates: report.certificates?.filter(({ service, node }) => isKnown(service) && nodes.has(node)),
           jobs: report.jobs?.filter(isVisible),
+          backups: report.backups?.filter(({ service }) => isKnown(service)),
           moving: report.moving?.filter(isVisible),
           degraded: report.degraded?.filter(isVisible),
           hotStandbys: report.hotStandbys?.filter(isKnown),
@@ -282,9 +283,17 @@ export class CallerAccess {
       }
       case 'gather':
         if (
-          ['takeover', 'console', 'service', 'reload', 'replicationLogin', 'restartCheck', 'version', 'logs'].includes(
-            request.question.what,
-          )
+          [
+            'takeover',
+            'console',
+            'service',
+            'reload',
+            'replicationLogin',
+            'backupKey',
+            'restartCheck',
+            'version',
+            'logs',
+          ].includes(request.question.what)
         )
           return { type: 'all', right: 'write', what: describeRequest(request) };
         return { type: 'all', right: 'read', what: describeRequest(request) };
@@ -351,6 +360,7 @@ function attributed(request: NodeRequest, user: string): NodeRequest {
 const queryDescriptions: Readonly<Record<ClusterQuery['what'], string>> = {
   service: 'check the nodes for a service command',
   replicationLogin: 'read the replication password',
+  backupKey: 'read the backup key',
   restartCheck: 'check whether a database would start again',
   reload: 'reload a service',
   version: 'read the files of a service',

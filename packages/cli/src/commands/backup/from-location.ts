@@ -1,0 +1,101 @@
+/** What `systole restore LOCATION` adds to the restore of a file: the check for the old cluster, and the data of the services. */
+import { statSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { awaitingRestoreMetaName, type Configuration, prerequisitesOf } from '@systole/cib';
+import { indented, sh, SystoleError } from '@systole/kernel';
+import { serviceNamed, stopService } from '@systole/language/edits/service';
+import { lastUpload } from '@systole/machine/backups/cluster';
+import type { BackupKey } from '@systole/machine/backups/key-file';
+import { refused } from '@systole/procedures/run';
+import { backupTargets, heldServices } from '@systole/services/backups/targets';
+import { assign, edited } from '@systole/services/definition/draft-edits';
+import type { Context } from '../../shell/context.ts';
+import { until } from '../../shell/until.ts';
+import { statusIfRunning } from '../cluster/cluster.ts';
+import { controlDaemon } from '../cluster/daemon-service.ts';
+import { announce, executeService } from '../service/command.ts';
+
+/** A cluster writes twice a minute. */
+const silenceMs = 75_000;
+/** The clocks of the old and the new machines may differ by this much. */
+const clockErrorMs = 600_000;
+const pollMs = 3000;
+/** A cluster whose nodes are all running forms within this time. */
+const formationMs = 30_000;
+
+export const isLocation = (source: string): boolean =>
+  source.startsWith('s3://') || statSync(source, { throwIfNoEntry: false })?.isDirectory() === true;
+
+/** Returns the nodes that are not online yet. */
+export async function startRestoredNode(context: Context, nodes: readonly string[]): Promise<readonly string[]> {
+  for (const action of ['enable', 'start'] as const) await controlDaemon(action, context.options.config);
+  let missing = nodes;
+  await until({ what: 'the other nodes', timeoutMs: formationMs, terminal: context.terminal }, async () => {
+    const report = await statusIfRunning(context);
+    const isUp = (node: string): boolean =>
+      report?.nodes.some(({ name, state }) => name === node && state === 'online') === true;
+    missing = nodes.filter((node) => node !== report?.node && !isUp(node));
+    return missing.length === 0 && report?.quorate === true && report.dc !== undefined;
+  });
+  return missing;
+}
+
+/** @throws SystoleError `refused` if a cluster uploads anything for these services. */
+export async function refuseWhileWritten(
+  context: Context,
+  configuration: Configuration,
+  key: BackupKey,
+): Promise<void> {
+  const targets = backupTargets(configuration);
+  const latest = async (): Promise<number> =>
+    Math.max(0, ...(await Promise.all(targets.map(({ location, service }) => lastUpload(location, key, service)))));
+  const first = await latest();
+  if (first < Date.now() - clockErrorMs) return;
+  announce(
+    context,
+    `The last upload is recent. Watching the location for ${silenceMs / 1000} s, in case the old cluster is still running …`,
+  );
+  for (const end = performance.now() + silenceMs; performance.now() < end; await sleep(pollMs))
+    if ((await latest()) !== first)
+      throw refused(
+        'the old cluster is still writing its backups. Power its machines off. To restore beside it anyway, use --force.',
+      );
+}
+
+/** No service may start, or be backed up, without its data. The mark lets a repeated command continue. */
+export const withHeldServices = (context: Context, configuration: Configuration): Configuration =>
+  edited(configuration, (draft) => {
+    for (const { service } of backupTargets(configuration)) {
+      if (serviceNamed(configuration, service).volume !== undefined) {
+        context.remark(
+          `warning: the data of ${service} is not restored, because it belongs on a replicated volume; to get its files, run: ${sh`systole service restore ${service}`}`,
+        );
+        continue;
+      }
+      stopService(draft, service);
+      assign(draft, service, 'meta', awaitingRestoreMetaName, 'true');
+    }
+  });
+
+/** A service follows those that it needs. One that fails does not hold up the others. Returns the restored ones. */
+export async function restoreHeldServices(context: Context, source: string): Promise<readonly string[]> {
+  const { configuration } = await context.client.cib();
+  const depthOf = (name: string): number => prerequisitesOf(configuration, name).length;
+  const names = heldServices(configuration).toSorted((a, b) => depthOf(a) - depthOf(b));
+  const failures: string[] = [];
+  for (const name of names) {
+    try {
+      const commandLine = sh`service restore ${name} --replace`;
+      await executeService(context, { verb: 'restore', name, commandLine, isForced: true });
+      announce(context, `${name} was restored, and is running.`);
+    } catch (error) {
+      if (!(error instanceof SystoleError) || error.details['isInterrupted'] === true) throw error;
+      failures.push(`${name}: ${error.message}`);
+    }
+  }
+  if (failures.length === 0) return names;
+  throw new SystoleError(
+    'failed',
+    `the configuration was restored, but these services are stopped:${indented(failures)}\nFix the causes, and repeat: ${sh`systole restore ${source}`}`,
+  );
+}
