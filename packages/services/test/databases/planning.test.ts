@@ -171,6 +171,13 @@ describe.for(databaseNames)('%s', (kind) => {
     expect(claimOf(planOf(cib, { ...restart, isForced: true }, alone)).kind).toBe('service-restart');
   });
 
+  test('ends strict mode without a standby that is in sync', () => {
+    const before = existing(kind);
+    const strict = executed(before, change(before, '--strict'));
+    const plan = change(strict, '--no-strict', { roles: { n1: 'primary' } });
+    expect(databaseNamed(executed(strict, plan).configuration, kind).definition.strict).not.toBe(true);
+  });
+
   test('does not replace the data of a standby', () => {
     const world = { servers: { n1: data, n2: data } };
     expect(() => change(empty, '--ip 10.0.0.9 --data-from n1', world)).toThrow(/n2: .*contains 3 keys/u);

@@ -38,6 +38,7 @@ export function plannedAll(
   const environment = { cib, status, present, isUpgraded, settings: {} as ClusterSettings, random: () => '0' };
   const answer = (...[route, input]: RouteCall['args']): unknown => {
     if (route === 'previewResilience') return { lowered: [] };
+    if (route === 'createVersion') return { version: 'v1', warnings: [] };
     if (route === 'getStatus') return status;
     if (route !== 'surveyService') return {};
     surveys.push(input as ServiceSurveyRequest);
