@@ -296,43 +296,29 @@ is_connected() { false; }; read_state_in_handler() { :; }; forget() { rm /run/$1
 
 // --- the cluster ---
 
-const rulePath = `//rsc_location[@id='${recordId}']/rule`;
-const ownRule = (id: string, node = 'n1'): string =>
-  `${rulePath}[@id='${recordId}-${id}'][expression[@value='${node}']]`;
-const rule = (id: string): string =>
-  `<rule id="${recordId}-${id}" role="Promoted" score="-INFINITY"><expression id="${recordId}-node-at-7" attribute="#uname" operation="ne" value="n1"/></rule>`;
-const create = (clone: string): string =>
-  `cibadmin --create --scope constraints --xml-text '<rsc_location id="${recordId}" rsc="${clone}">${rule('a')}</rsc_location>'`;
-const replace = (path: string): string => `cibadmin --replace --xpath "${path}" --xml-text '${rule('b')}'`;
-const remove = (path: string): string => `cibadmin --delete --xpath "${path}/.."`;
-const query: Call = [`cibadmin --query --xpath "${rulePath}"`, /(?<= )(?:id|value)="[^"]*"/u];
-const peerState: Call = [
-  `crm_mon --output-as=xml | tr '\\n' ' ' | grep -o '<node name="n2"[^>]*>' | head -n 1`,
-  /(?:pending|unclean)="\w+"/u,
-];
-const quorumFlags: Call = ['corosync-quorumtool -s', /(?<=^Flags:.*)(?:2Node|Quorate)/u];
+const copies = (words: string): Call => [`systole-copies ${words} | sed 's/-since-[0-9]*//'`, anything];
+const query = copies('sole-copy wiki');
+/** The stand-in's IDs lack the time of the first claim. */
+const currentId = "$(systole-copies sole-copy wiki | cut -d ' ' -f 2)";
+const claim = (node: string, id: string, nonce: string): string =>
+  `systole-copies claim wiki ${node} ${id} ${nonce} forced 7 >/dev/null`;
+const release = (node: string, id: string): string => `systole-copies release wiki ${node} ${id} >/dev/null`;
 const attributeValue = /value=".*"/u;
 
 const withQuorum: readonly Step[] = [
   query,
-  create('renamed'),
-  ['cibadmin --query --no-children --xpath "//primitive[@id=\'wiki-volume\']/.."', /(?<= )id="[^"]*"/u],
-  create('wiki-data'),
-  create('wiki-data'),
+  claim('n1', '-', 'a'),
+  claim('n1', '-', 'b'),
   query,
-  replace(ownRule('other')),
-  replace(ownRule('a', 'n2')),
-  replace(ownRule('a')),
-  remove(ownRule('a')),
-  remove(ownRule('b', 'n2')),
+  claim('n1', `${recordId}-other`, 'b'),
+  claim('n2', currentId, 'b'),
+  claim('n1', currentId, 'b'),
+  release('n1', `${recordId}-a`),
+  release('n2', currentId),
   query,
-  remove(ownRule('b')),
+  release('n1', currentId),
   query,
-  quorumFlags,
-  peerState,
-  ['crm_attribute -t crm_config -n no-quorum-policy -G -q -d stop', anything],
   'crm_attribute --promotion=wiki-volume:0 -v -INFINITY',
-  'crm_attribute --promotion=wiki-volume:0 -N n2 -G -q',
   'crm_attribute --promotion=wiki-volume:0 -D',
   'attrd_updater -Q -n volume-copy-wiki-volume -N n2',
   "attrd_updater -n volume-copy-wiki-volume -U 'proven 7 -'",
@@ -341,7 +327,7 @@ const withQuorum: readonly Step[] = [
   'attrd_updater -Q -n volume-copy-wiki-volume -N n1',
 ];
 
-const withoutQuorum: readonly Step[] = [quorumFlags, create('wiki-data'), query];
+const withoutQuorum: readonly Step[] = [claim('n1', '-', 'a'), query];
 
 test(
   "the stand-ins for the cluster's helper programs behave like the real ones",
@@ -353,8 +339,11 @@ test(
     await Promise.all(nodes.map((node) => lab.startDaemon(node)));
     await lab.settled(nodes, timeoutMs);
     const configuration =
-      'primitive wiki-volume ocf:systole:stateful\nclone wiki-data wiki-volume meta promotable=true target-role=Stopped\n';
-    await lab.systole('n1', 'configure', 'load', 'update', await lab.file('cluster.crm', configuration));
+      'primitive wiki-volume ocf:systole:volume params name=wiki directories=/srv/wiki size=64 minor=100 port=7800 ' +
+      `copies="n1,10.0.0.1,${ownId},/dev/sdb n2,10.0.0.2,FEDCBA9876543210,/dev/sdb"\n` +
+      'clone wiki-data wiki-volume meta promotable=true target-role=Stopped\n' +
+      'location nowhere wiki-data resource-discovery=never rule -inf: defined #uname\n';
+    await lab.systole('n1', '--force', 'configure', 'load', 'update', await lab.file('cluster.crm', configuration));
     const node = stopped().set({ cluster: { peerReport: '' } });
     const compare = async (steps: readonly Step[]): Promise<void> => {
       const script = `PATH=${join(root, 'packages/ra/helpers')}:$PATH\n${scriptOf(steps, 'real')}`;

@@ -4,7 +4,17 @@ import { cpSync, mkdtempDisposableSync, readdirSync, readFileSync, readlinkSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { postgresqlPairs } from '@systole/admission/lint/postgresql';
-import { earlierConfigurations, type ReplicaState, soleCopyOf, unconditionalValues, volumesOf } from '@systole/cib';
+import {
+  type Cib,
+  earlierConfigurations,
+  isSoleCopyId,
+  type ReplicaState,
+  soleCopyOf,
+  unconditionalValues,
+  volumesOf,
+  withCopiesInConfiguration,
+  withCopiesInStatus,
+} from '@systole/cib';
 import { inputOf, progressOf, startingStep } from '@systole/procedures/driven-record';
 import { actionAt } from '@systole/procedures/driven/advance';
 import { kinds } from '@systole/services/steps/kinds';
@@ -75,8 +85,17 @@ test.for(releasesSince('0.7.0'))(
     expect(volumesOf(configuration)).toMatchObject([
       { name: 'wiki', directories: ['/var/lib/wiki'], sizeMib: 158, minor: 100, port: 7800, copies },
     ]);
-    const holders = [configuration, ...earlierConfigurations(state)].map((one) => soleCopyOf(one, { name: 'wiki' }));
+    const cibs = [configuration, ...earlierConfigurations(state)].map((one) => ({ ...state.cib, configuration: one }));
+    const holders = cibs.map((cib) => soleCopyOf(withCopiesInStatus(cib), { name: 'wiki' })?.node);
     expect(new Set(holders)).toEqual(new Set(['n1', undefined]));
+    const recordsIn = ({ configuration: { constraints } }: Cib) =>
+      constraints.flatMap((one) =>
+        one.kind === 'location' && isSoleCopyId(one.id) ? [[one.resource, one.rules]] : [],
+      );
+    for (const cib of cibs) {
+      expect(recordsIn(withCopiesInStatus(cib))).toEqual([]);
+      expect(recordsIn(withCopiesInConfiguration(withCopiesInStatus(cib)))).toEqual(recordsIn(cib));
+    }
   },
 );
 

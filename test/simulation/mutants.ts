@@ -294,17 +294,19 @@ export const mutants = {
 export type MutantName = keyof typeof mutants;
 
 /** Acknowledges the claims of a volume's agent without submitting them. */
-export const lostRecords: Subject = {
+export const unsubmittedClaims: Subject = {
   ...shipped,
   makeNode: (start) => {
     const node = createNode(start);
     const step: SimNode['step'] = (input, now) =>
       input.type === 'request' &&
       input.request.type === 'change' &&
-      input.request.command?.startsWith('cibadmin ') === true &&
-      input.request.change.edits.some(({ type }) => type === 'insert')
+      /^record the copies of volume:.* primary/u.test(input.request.command ?? '')
         ? [{ type: 'answer', requestId: input.requestId, answer: { ok: true, value: {} } }]
         : node.step(input, now);
     return { ...others(node), step };
   },
 };
+
+/** The same, for the laws about the data. */
+export const lostRecords: Subject = { ...unsubmittedClaims, ignoredLaw: 'S141' };

@@ -15,7 +15,7 @@ import {
   volumeSettings,
 } from '@systole/simulator';
 import { describe, expect, test } from 'vitest';
-import { lostRecords } from './mutants.ts';
+import { lostRecords, unsubmittedClaims } from './mutants.ts';
 
 const seeds = Array.from({ length: Number(process.env['VOLUME_SEEDS'] ?? 6) }, (_, index) => index + 4);
 
@@ -144,6 +144,7 @@ const failedDiskReturnsOlder: Faults = [
 const secondaryBootsWithoutDisk: Faults = [[20, { kind: 'volumeDiskMissing', node: 2, forMs: 30_000 }]];
 
 test.for<readonly [string, string, Subject, Faults]>([
+  ['a claim that is acknowledged but never committed', 'S141', unsubmittedClaims, aloneThenLost],
   ['a claim that is acknowledged but never committed', 'S88', lostRecords, aloneThenLost],
   ['a release while the link is down', 'S88', withRules(new ReleasesWhileAlone()), aloneThenLost],
   ['a promotion without a record or the peer', 'S88', withRules(new PromotesWithoutPeer()), staleDiskReturnsFirst],
@@ -178,7 +179,7 @@ test('without fencing, only the record keeps a partitioned primary from being a 
   const faults: Faults = [[15, { kind: 'partition', side: [1], forMs: 30_000 }]];
   const unfenced = { ...trio, fencing: false, watchdog: false, noQuorumPolicy: 'freeze' } as const;
   expect(runWith(faults, lostRecords, unfenced).violation?.law).toBe('S89');
-  expect(['S88', 'S89']).not.toContain(runWith(faults, shipped, unfenced).violation?.law);
+  expect(['S88', 'S89', 'S141']).not.toContain(runWith(faults, shipped, unfenced).violation?.law);
 });
 
 test('with two_node, a primary that loses the fencing race has acknowledged nothing alone', () => {

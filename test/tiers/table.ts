@@ -260,6 +260,7 @@ export const testFiles: Readonly<Record<string, Row>> = {
   },
   'test/netns/volume-aborted-resync.test.ts': { tier: 'search', weight: 'heavy' },
   'test/netns/volume-protection.test.ts': { tier: 'gate', weight: 'heavy' },
+  'test/netns/volume-record.test.ts': { tier: 'gate', weight: 'heavy' },
   'test/netns/volume-stand-ins.test.ts': { tier: 'search', weight: 'heavy' },
   'test/netns/weak-points.test.ts': { tier: 'search' },
   'test/netns/witness.test.ts': { tier: 'ci', cases: { gate: ['a witness that is added to two running nodes'] } },

@@ -1,6 +1,7 @@
 /** Only agents, and the commands that are made for it, change the record of which copy is current. */
 import { routes } from '@systole/api';
 import {
+  claimIdOf,
   type Copies,
   type CopyRecord,
   copyRecordOf,
@@ -31,8 +32,8 @@ const refused = /in which the cluster records/;
 
 describe('a volume', () => {
   const id = soleCopyId('wiki');
-  const rule = (nonce: string, score = '-INFINITY'): string =>
-    `<rule id="${id}-${nonce}-since-5" role="Promoted" score="${score}"><expression id="${id}-node-at-7" attribute="#uname" operation="ne" value="n1"/></rule>`;
+  const rule = (nonce: string): string =>
+    `<rule id="${id}-${nonce}-since-5" role="Promoted" score="-INFINITY"><expression id="${id}-node-at-7" attribute="#uname" operation="ne" value="n1"/></rule>`;
   const path = `//rsc_location[@id='${id}']`;
   const create = [
     'cibadmin',
@@ -44,7 +45,7 @@ describe('a volume', () => {
   ];
   const replace = (xml: string) => ['cibadmin', '--replace', '--xpath', `${path}/rule`, '--xml-text', xml];
   const remove = ['cibadmin', '--delete', '--force', '--xpath', path];
-  const holderIn = ({ nodes }: OperatedCluster) => soleCopyOf(nodes.node('n1').cib.configuration, { name: 'wiki' });
+  const holderIn = ({ nodes }: OperatedCluster) => soleCopyOf(nodes.node('n1').cib, { name: 'wiki' })?.node;
   const withVolume = () =>
     clusterWith(`primitive wiki ocf:test:any
 primitive wiki-volume ocf:systole:volume params name=wiki directories=/srv/wiki size=100 minor=100 port=7800 secret=s3cret \
@@ -53,25 +54,63 @@ clone wiki-data wiki-volume meta promotable=true clone-max=2
 colocation wiki-with-data inf: wiki wiki-data:Promoted
 order wiki-after-data Mandatory: wiki-data:promote wiki:start`);
 
-  test('has a record that its agent can create, renew and delete with cibadmin, and an operator cannot', async () => {
+  const copies = (cluster: OperatedCluster, words: string) => cluster.tool(`systole-copies ${words}`, 'wiki-volume:0');
+  const claimIn = ({ nodes }: OperatedCluster): string =>
+    claimIdOf('wiki', soleCopyOf(nodes.node('n1').cib, { name: 'wiki' }) ?? expect.unreachable());
+
+  test('has a record in the status, which its agent replaces only if it has seen it', async () => {
     const cluster = await withVolume();
-    for (const [line, holder] of [
-      [create, 'n1'],
-      [replace(rule('b')), 'n1'],
-      [remove, undefined],
-    ] as const) {
-      expect(await cluster.tool(line)).toMatch(refused);
-      expect(await cluster.tool(line, id)).toBeUndefined();
-      expect(holderIn(cluster)).toBe(holder);
-    }
+    expect(await copies(cluster, 'claim wiki n1 - a1 forced 7')).toBeUndefined();
+    const { status, configuration } = cluster.nodes.node('n3').cib;
+    expect(status.copies?.['volume:wiki']).toEqual({
+      copies: { n1: 'primary' },
+      requests: {},
+      details: { claim: 'a1', witness: '7', since: expect.stringMatching(/^\d+$/) },
+    });
+    expect(configuration.constraints.map((one) => one.id)).not.toContain(id);
+    const first = claimIn(cluster);
+    for (const words of [
+      'claim wiki n2 - b2 claimed -',
+      `claim wiki n2 ${first} b2 claimed -`,
+      `release wiki n2 ${first}`,
+    ])
+      expect(await copies(cluster, words)).toMatch(/has changed/);
+    expect(await copies(cluster, `claim wiki n1 ${first} b2 claimed -`)).toBeUndefined();
+    expect(await copies(cluster, `release wiki n1 ${first}`)).toMatch(/has changed/);
+    expect(await copies(cluster, `release wiki n1 ${claimIn(cluster)}`)).toBeUndefined();
+    expect(holderIn(cluster)).toBeUndefined();
   });
 
-  test('keeps the effect of its record', async () => {
+  test('has a record that the agent of the previous release can create, renew and delete with cibadmin', async () => {
     const cluster = await withVolume();
-    await cluster.tool(create, id);
-    expect(await cluster.tool(replace(rule('a', '0')))).toMatch(refused);
-    expect(await cluster.tool(['cibadmin', '-M', '-X', `<rsc_location id="${id}" rsc="other"/>`])).toMatch(refused);
-    expect(await cluster.shell(`--force configure delete ${id}`)).toMatch(refused);
+    expect(await cluster.tool(create)).toMatch(refused);
+    for (const [line, claim] of [
+      [create, 'a'],
+      [replace(rule('b')), 'b'],
+    ] as const) {
+      expect(await cluster.tool(line, id)).toBeUndefined();
+      expect(cluster.nodes.node('n2').cib.status.copies?.['volume:wiki']?.details).toEqual({
+        claim,
+        since: '5',
+        witness: '7',
+      });
+      expect(claimIn(cluster)).toBe(`${id}-${claim}-since-5`);
+      expect(await cluster.tool(create, id)).toBeDefined();
+    }
+    await cluster.tool(remove);
+    expect(holderIn(cluster)).toBe('n1');
+    expect(await cluster.tool(remove, id)).toBeUndefined();
+    expect(holderIn(cluster)).toBeUndefined();
+  });
+
+  test('does not take its record from a file of the previous release', async () => {
+    const cluster = await withVolume();
+    await copies(cluster, 'claim wiki n1 - a1 claimed -');
+    await cluster.shell('configure save -');
+    const text = `${cluster.output.out}\nlocation ${id} wiki-data rule $role=Promoted -inf: #uname ne n2\nprimitive more ocf:test:any`;
+    expect(await cluster.shell('--force configure load replace -', text)).toBeUndefined();
+    expect(holderIn(cluster)).toBe('n1');
+    expect(JSON.stringify(cluster.nodes.node('n1').cib.configuration)).not.toContain(id);
   });
 
   test('with a record does not hinder other changes', async () => {

@@ -9,7 +9,7 @@ import { type AgentName, type Cib, clusterOption, type Configuration, diff, empt
 import { checkChangedCib, newFormProblems, type Problem } from '@systole/cib/schema';
 import { secondNames } from '@systole/language/edits/renamed-resources';
 import { abandonedNodes } from './abandoned-nodes.ts';
-import { configuredRecordViolations, copyRecordViolations, statusRecordViolations } from './copy-records.ts';
+import { configuredRecordViolations, recordConstraintViolations, statusRecordViolations } from './copy-records.ts';
 import { dataRecordViolations } from './data-records.ts';
 import { addedHarm } from './harmful-settings.ts';
 import { unsatisfiable } from './lint/constraints.ts';
@@ -209,14 +209,14 @@ function guards(
   return [
     ...(isBesidePacemaker ? secondManager(after) : []),
     ...secondNames(before, after, now).map((finding) => ({ ...finding, code: 'resource.renamed' })),
-    ...(source === undefined ? [] : replicaViolations(before.configuration, after.configuration, source)),
+    ...(source === undefined ? [] : replicaViolations(before, after, source)),
   ];
 }
 
 /** The record of a volume that the change redefines is not worth a second error. */
-function replicaViolations(old: Configuration, next: Configuration, source: ChangeSource): readonly Violation[] {
-  const violations = volumeViolations(old, next, source);
-  return violations.length > 0 ? violations : copyRecordViolations(old, next, source.origin);
+function replicaViolations(before: Cib, after: Cib, source: ChangeSource): readonly Violation[] {
+  const violations = volumeViolations(before.configuration, after.configuration, source);
+  return violations.length > 0 ? violations : recordConstraintViolations(before, after, source.origin);
 }
 
 /** While Pacemaker manages the services of a machine, this cluster may have resources only in maintenance mode. */

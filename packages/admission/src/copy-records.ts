@@ -10,26 +10,13 @@ import {
   nodesWith,
   recordInConfiguration,
   type Configuration,
-  isSoleCopyForced,
   type Origin,
   soleCopyId,
-  soleCopyOf,
-  type Volume,
   volumesOf,
 } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { error, suspicious, type Violation } from './lint/violation.ts';
 import { isOwnVolume, serviceCommand } from './volumes.ts';
-
-/** Pacemaker's tools give a change their own origin only if an agent has called them, or if it alters no record. */
-export function copyRecordViolations(old: Configuration, next: Configuration, origin: Origin): readonly Violation[] {
-  const volumes = volumesOf(next).filter((volume) => !isOwnVolume([old, next], volume, origin));
-  return volumes.flatMap((volume) => volumeRecordChange(old, next, volume, origin));
-}
-
-/** Whether only an agent may make this change with Pacemaker's tools. */
-export const altersCopyRecord = (old: Configuration, next: Configuration): boolean =>
-  old !== next && copyRecordViolations(old, next, { type: 'other' }).length > 0;
 
 const refusal = (code: string, id: string, what: string, fact: string, advice: string): Violation =>
   error([code, id], `this change would alter ${what}, in which the cluster records ${fact}`, advice);
@@ -46,28 +33,23 @@ function contentOf(configuration: Configuration, name: string): string | undefin
   return JSON.stringify([record.resource === clone, rules]);
 }
 
-/** The agent creates, renews and deletes the record. It never transfers it, and never turns it into a permission to promote an outdated copy. */
-function isAgentStep(old: Configuration, next: Configuration, volume: Volume, origin: Origin): boolean {
-  if (origin.type !== 'cibadmin' || (isSoleCopyForced(next, volume) && !isSoleCopyForced(old, volume))) return false;
-  const [from, to] = [soleCopyOf(old, volume), soleCopyOf(next, volume)];
-  return (
-    from === to ||
-    (from === undefined && origin.action === 'create') ||
-    (to === undefined && origin.action === 'delete')
-  );
-}
-
-function volumeRecordChange(
-  old: Configuration,
-  next: Configuration,
-  volume: Volume,
-  origin: Origin,
-): readonly Violation[] {
-  const { name } = volume;
-  if (contentOf(old, name) === contentOf(next, name) || isAgentStep(old, next, volume, origin)) return [];
-  const id = soleCopyId(name);
-  const advice = `${contentOf(old, name) === undefined ? 'leave it out' : 'keep it unchanged'}; to promote an outdated copy, run: ${serviceCommand(next, volume, 'promote')} NODE`;
-  return [refusal('volume.record', id, `the constraint ${id}`, `the only current copy of ${name}`, advice)];
+/**
+ * Only for feature set 16, which keeps the record of a volume in a constraint. Until the conversion, the route for the records and the
+ * volume's own commands write it. Afterwards, it would have no effect.
+ */
+export function recordConstraintViolations(before: Cib, after: Cib, origin: Origin): readonly Violation[] {
+  const [old, next] = [before.configuration, after.configuration];
+  return volumesOf(next).flatMap((volume) => {
+    const { name } = volume;
+    const [id, from, to] = [soleCopyId(name), contentOf(old, name), contentOf(next, name)];
+    const isAllowed =
+      before.status.copies === undefined
+        ? (origin.type === 'attribute' && origin.name === id) || isOwnVolume([old, next], volume, origin)
+        : to === undefined;
+    if (from === to || isAllowed) return [];
+    const advice = `${from === undefined ? 'leave it out' : 'keep it unchanged'}; to promote an outdated copy, run: ${serviceCommand(next, volume, 'promote')} NODE`;
+    return refusal('volume.record', id, `the constraint ${id}`, `the only current copy of ${name}`, advice);
+  });
 }
 
 /** No edit of the configuration reaches the status, but the API accepts changes of both. A new database declares its first copy. */

@@ -1,4 +1,13 @@
-import { type Cib, type Configuration, emptyCib, type Origin, soleCopyOf, soleCopyRecord } from '@systole/cib';
+import {
+  type Cib,
+  type Configuration,
+  emptyCib,
+  type Origin,
+  soleCopyConstraint,
+  soleCopyId,
+  soleCopyOf,
+  withCopiesInStatus,
+} from '@systole/cib';
 import { replacementOf, rolledBack } from '@systole/language/draft/agent-state';
 import { describe, expect, test } from 'vitest';
 import { configured } from '../../diagnostics/test/support.ts';
@@ -20,9 +29,8 @@ const edited = (from: string | RegExp, to: string): Configuration => configured(
 const cibOf = (configuration: Configuration): Cib => ({ ...emptyCib, configuration });
 
 function recorded(node: string, suffix: string): Configuration {
-  const record = soleCopyRecord(volume, node, 'created');
-  const rules = record.rules.map((rule) => ({ ...rule, id: `${record.id}-${suffix}` }));
-  return { ...live, constraints: [...live.constraints, { ...record, rules }] };
+  const sole = { node, claim: suffix, isForced: suffix === 'created' || suffix === 'forced' };
+  return { ...live, constraints: [...live.constraints, soleCopyConstraint(volume.name, volume.clone, sole)] };
 }
 
 const other: Origin = { type: 'other' };
@@ -98,14 +106,23 @@ describe('the definition of a volume', () => {
   });
 });
 
-describe('the record of the only current copy', () => {
+describe('the record of the only current copy, before it has moved to the status', () => {
   const claimed = recorded('n1', '1a');
 
-  test('the agent claims, renews and releases it', () => {
-    expect(refusal(live, claimed, cibadmin('create'))).toBe('');
-    expect(refusal(claimed, recorded('n1', '2b'), cibadmin('edit'))).toBe('');
-    expect(refusal(recorded('n1', 'created'), recorded('n1', 'forced2b'), cibadmin('edit'))).toBe('');
-    expect(refusal(claimed, live, cibadmin('delete'))).toBe('');
+  const route: Origin = { type: 'attribute', name: soleCopyId('wiki') };
+
+  test('the route for the records claims, renews and releases it', () => {
+    expect(refusal(live, claimed, route)).toBe('');
+    expect(refusal(claimed, recorded('n1', '2b'), route)).toBe('');
+    expect(refusal(claimed, live, route)).toBe('');
+  });
+
+  test('nothing adds the constraint after the move, because it would have no effect', () => {
+    const before = withCopiesInStatus(cibOf(live));
+    for (const origin of [route, serviceCommand('wiki')])
+      expect(
+        admitChange(before, { ...before, configuration: claimed }, { now: 0, source: { origin } }).errors,
+      ).toMatchObject([{ code: 'volume.record' }]);
   });
 
   test.each([
@@ -115,6 +132,9 @@ describe('the record of the only current copy', () => {
     [cibadmin('edit'), claimed, recorded('n1', 'created')],
     [cibadmin('edit'), empty, recorded('n1', 'forced')],
     [cibadmin('create'), live, recorded('n1', 'forced')],
+    [cibadmin('create'), live, claimed],
+    [cibadmin('delete'), claimed, live],
+    [{ type: 'attribute', name: 'other' } as const, claimed, live],
     [other, claimed, live],
     [serviceCommand('backup'), claimed, live],
   ])('%j may not bring back an old state (%#)', (origin, before, after) => {
@@ -130,7 +150,7 @@ describe('the record of the only current copy', () => {
   ])('a backup and the history never supply it (%#)', (current, holder) => {
     const earlier = recorded('n1', 'forced');
     for (const result of [replacementOf(current, earlier).configuration, rolledBack(current, earlier, [])]) {
-      expect(soleCopyOf(result, volume)).toBe(holder);
+      expect(soleCopyOf(cibOf(result), volume)?.node).toBe(holder);
       expect(refusal(current, result, other)).toBe('');
     }
   });

@@ -1,4 +1,4 @@
-/** The schema of a request for the record of which copies of a database are current. */
+/** The schema of a request for the record of which copies of a database or a volume are current. */
 import { copyRequests, copyStates } from '@systole/cib';
 import { Type } from 'typebox';
 import { strictObject } from './strict-object.ts';

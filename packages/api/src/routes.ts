@@ -603,7 +603,7 @@ export const routes = {
   accessCopies: {
     method: 'POST',
     path: '/v1/copies',
-    summary: 'Read the record of which copies of a database are current, or replace it if it is unchanged',
+    summary: 'Read the record of which copies of a database or a volume are current, or replace it if it is unchanged',
     action: 'access a record of current copies',
     permission: 'write',
     request: body<CopiesRequest>('copies'),

@@ -176,8 +176,25 @@ export * from './configuration/backups.ts';
 export * from './configuration/jobs.ts';
 export * from '@systole/ra/copy-record';
 export { configuredValues, namesInConfiguration, recordInConfiguration } from './copies/configuration-form.ts';
+export {
+  claimIdOf,
+  soleCopyConstraint,
+  soleCopyId,
+  soleCopyInConfiguration,
+  volumeOfSoleCopyId,
+} from './copies/constraint-form.ts';
 export * from './copies/keepers.ts';
 export * from './copies/records.ts';
+export {
+  afterClaim,
+  declaredSoleCopy,
+  recordOfSoleCopy,
+  type SoleCopy,
+  soleCopyIn,
+  volumeOfRecordKey,
+  volumeRecordKey,
+} from './copies/sole-copy.ts';
+export { promotionBansOf, soleCopyOf, withSoleCopy } from './copies/volume-records.ts';
 export * from './outcomes.ts';
 export type { JobRecord, JobRun, Procedure, ProcedureOutcome, Unmanaged } from './model/status.ts';
 export * from './changes/turn.ts';

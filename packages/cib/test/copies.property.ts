@@ -1,19 +1,25 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
+  afterClaim,
   applyChange,
   type Cib,
   type CopyRecord,
   copyRecordOf,
+  declaredSoleCopy,
   diff,
   emptyCib,
   emptyCopyRecord,
+  promotionBansOf,
+  type SoleCopy,
+  soleCopyOf,
   statesOf,
   withCopiesInConfiguration,
   withCopiesInStatus,
   withCopyRecord,
   withCopyState,
   withFirstCopy,
+  withSoleCopy,
 } from '../src/index.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
@@ -100,4 +106,67 @@ test('a node that has been removed keeps no request, and no state that alone wou
   const after = { ...cib, configuration: { ...cib.configuration, nodes: cib.configuration.nodes.slice(0, 2) } };
   expect(copyRecordOf(after, 'db')).toEqual({ ...emptyCopyRecord, copies: { n1: 'primary' } });
   expect(copyRecordOf(after, 'cache')).toEqual({ ...record, requests: {} });
+});
+
+const wiki = { name: 'wiki' };
+const parameters = [{ id: 'set', pairs: [{ id: 'name', name: 'name', value: 'wiki' }] }];
+const member = { ...primitive('wiki-volume', 'volume'), parameters };
+const withVolume: Cib = {
+  ...unconverted,
+  configuration: {
+    ...unconverted.configuration,
+    resources: [{ kind: 'clone', id: 'data', meta: [], parameters: [], member }],
+  },
+};
+
+const claim = fc.record(
+  { node, claim: fc.stringMatching(/^[\da-f]{8}$/u), isForced: fc.boolean(), witness: fc.nat() },
+  { noNullPrototype: true, requiredKeys: ['node', 'claim', 'isForced'] },
+);
+type Writer = (before: SoleCopy | undefined) => SoleCopy | undefined;
+const writer = fc.oneof(
+  fc.constant<Writer>(() => undefined),
+  fc.tuple(node, fc.constantFrom('created', 'forced')).map(
+    ([one, cause]): Writer =>
+      () =>
+        declaredSoleCopy(one, cause),
+  ),
+  fc.tuple(claim, fc.nat()).map(
+    ([one, now]): Writer =>
+      (before) =>
+        afterClaim(before, one, now) ?? before,
+  ),
+);
+
+test("a volume's record is read back and bans the other nodes, wherever the cluster has stored it in the meantime", async () => {
+  const move = fc.constantFrom(withCopiesInStatus, withCopiesInConfiguration, (cib: Cib) => cib);
+  await fc.assert(
+    fc.property(fc.array(fc.tuple(writer, move), { minLength: 1 }), (steps) => {
+      let cib = withVolume;
+      for (const [write, moved] of steps) {
+        const sole = write(soleCopyOf(cib, wiki));
+        cib = moved(withSoleCopy(cib, wiki, sole));
+        expect(soleCopyOf(cib, wiki)).toEqual(sole);
+        const ban = {
+          resource: 'data',
+          rules: [{ role: 'Promoted', expressions: [{ operation: 'ne', value: sole?.node }] }],
+        };
+        expect(promotionBansOf(cib)).toMatchObject(sole === undefined ? [] : [ban]);
+      }
+      expect(withCopiesInStatus(cib).configuration).toEqual(withVolume.configuration);
+    }),
+  );
+});
+
+test("an agent's claim never transfers a record or forces a copy, and keeps the time of the first one", async () => {
+  await fc.assert(
+    fc.property(writer, claim, (write, claimed) => {
+      const before = write(undefined);
+      const after = afterClaim(before, claimed, 77);
+      expect(after === undefined).toBe(before !== undefined && before.node !== claimed.node);
+      if (after === undefined) return;
+      expect(after.isForced).toBe(before?.isForced === true && claimed.isForced);
+      expect(after.since).toBe(before === undefined ? 77 : before.since);
+    }),
+  );
 });

@@ -4,10 +4,13 @@
  */
 import {
   applyChange,
+  type Cib,
   copyKeepersOf,
   copyRecordOf,
   namesInConfiguration,
   resourceIdOf,
+  volumeOfSoleCopyId,
+  volumeRecordKey,
   withCopiesInConfiguration,
 } from '@systole/cib';
 import type { Answer } from '@systole/crm';
@@ -15,13 +18,23 @@ import type { AgentCall, CommandContext } from './call/command-context.ts';
 
 const conflict: Answer = { ok: false, code: 'conflict', message: 'the record of current copies has changed' };
 
-/** Shows such a call the configuration that it expects, and turns its change into a replacement of the record. */
-export function withConfiguredCopies({ program, instance, argv }: AgentCall, context: CommandContext): CommandContext {
+/** The record that the call is about, if any. The volume agent gives the ID of its constraint as its instance. */
+function recordKeyOf({ program, instance, argv }: AgentCall, { configuration, status }: Cib): string | undefined {
+  const volume = program === 'cibadmin' ? volumeOfSoleCopyId(instance) : undefined;
+  // Also before the conversion, because a constraint that arrived just after it would be acknowledged without any effect.
+  if (volume !== undefined) return volumeRecordKey(volume);
   const resource = resourceIdOf(instance);
-  const { copies } = context;
   const isAboutRecord = program === 'crm_attribute' && namesInConfiguration(resource).some((one) => argv.includes(one));
-  if (!isAboutRecord || copies === undefined || context.cib.status.copies === undefined) return context;
-  if (!copyKeepersOf(context.cib.configuration).has(resource)) return context;
+  return isAboutRecord && status.copies !== undefined && copyKeepersOf(configuration).has(resource)
+    ? resource
+    : undefined;
+}
+
+/** Shows such a call the configuration that it expects, and turns its change into a replacement of the record. */
+export function withConfiguredCopies(call: AgentCall, context: CommandContext): CommandContext {
+  const { copies } = context;
+  const resource = copies && call.instance !== '' ? recordKeyOf(call, context.cib) : undefined;
+  if (copies === undefined || resource === undefined) return context;
   return {
     ...context,
     get cib() {

@@ -6,19 +6,33 @@
  *     set-status RESOURCE NODE EXPECTED STATUS  changes one node's status, unless it has a third one; prints the same
  *     confirm RESOURCE                          writes the record unchanged, which confirms all earlier changes; prints the same
  *
- * A status is one of the words of `ocf:systole:pgsql`, or `none`.
+ * A status is one of the words of `ocf:systole:pgsql`, or `none`. These commands are for `ocf:systole:volume`:
+ *
+ *     sole-copy VOLUME                                       prints NODE ID STANDING WITNESS, and then the unbound nodes
+ *     claim VOLUME NODE EXPECTED-ID NONCE STANDING WITNESS   records the node, unless the record has another ID or node; prints the same
+ *     release VOLUME NODE EXPECTED-ID                        empties the record, under the same condition; prints the same
+ *
+ * A standing is `none`, `claimed`, `forced` (the copy may be promoted even if it is outdated) or `chosen` (the same, as `service promote` has
+ * written it). A missing value is `-`.
  */
 import { parseRequest } from '@systole/api';
 import {
+  afterClaim,
+  claimIdOf,
   type Copies,
   type CopiesRequest,
   type CopyRecord,
   copyStates,
   dataStatuses,
+  emptyCopyRecord,
+  recordOfSoleCopy,
   replaceAttemptsMax,
+  soleCopyIn,
   standingOf,
+  volumeRecordKey,
   withCopyState,
 } from '@systole/cib';
+import { defined } from '@systole/kernel';
 import {
   type CommandContext,
   type CommandOutput,
@@ -71,6 +85,38 @@ async function perform(route: Route, [command, resource = '', ...rest]: readonly
   return answer.ok ? answer.value : outputOf(answer);
 }
 
+const volumeCommands =
+  /^(?:sole-copy \S+|release \S+ \S+ \S+|claim \S+ \S+ \S+ [\da-f]+ (?:claimed|forced) (?:-|\d{1,15}))$/u;
+
+async function performOnVolume(route: Route, operands: readonly string[], now: number): Promise<Outcome> {
+  const [command, name = '', node = '', expected, claim = '', standing, witness] = operands;
+  const resource = volumeRecordKey(name);
+  if (command === 'sole-copy') {
+    const answer = await route({ resource });
+    return answer.ok ? answer.value : outputOf(answer);
+  }
+  return await amend(route, resource, (record) => {
+    const before = soleCopyIn(record);
+    const changed = `the record of the volume ${name} has changed`;
+    if ((before === undefined ? '-' : claimIdOf(name, before)) !== expected) return changed;
+    if (command === 'release') return before?.node === node ? emptyCopyRecord : changed;
+    const details = defined({ witness: witness === '-' ? undefined : Number(witness) });
+    const after = afterClaim(
+      before,
+      { node, claim, isForced: standing === 'forced', ...details },
+      Math.floor(now / 1000),
+    );
+    return after === undefined ? changed : recordOfSoleCopy(after);
+  });
+}
+
+function soleCopyLine(name: string, { record, unbound }: Copies): string {
+  const sole = soleCopyIn(record);
+  if (sole === undefined) return ['- - none -', ...unbound].join(' ');
+  const standing = sole.isForced ? (sole.claim === 'forced' ? 'chosen' : 'forced') : 'claimed';
+  return [sole.node, claimIdOf(name, sole), standing, sole.witness ?? '-', ...unbound].join(' ');
+}
+
 async function forward(route: Route, text: string): Promise<CommandOutput> {
   const request = parseRequest<CopiesRequest>('copies', new TextEncoder().encode(text));
   if (!request.ok) return failure(exitCodes.usage, request.error);
@@ -86,6 +132,10 @@ export const systoleCopies = defineProgram({
     const { copies: route } = context;
     if (route === undefined) return needsCluster;
     if (operands[0] === 'request') return await forward(route, operands[1] ?? '');
+    if (volumeCommands.test(operands.join(' '))) {
+      const result = await performOnVolume(route, operands, context.wall);
+      return 'code' in result ? result : success(soleCopyLine(operands[1] ?? '', result));
+    }
     const outcome = await perform(route, operands);
     if ('code' in outcome) return outcome;
     const statuses = context.cib.configuration.nodes.map(({ name }) => `${name}=${statusOf(outcome.record, name)}`);

@@ -1,5 +1,13 @@
 /** The DC waits for a lost node's lease, and that node does not rejoin after a takeover. */
-import { type Cib, emptyCib, hasLeaseExpired, nodeFacts, type ResourceHistory, soleCopyRecord } from '@systole/cib';
+import {
+  type Cib,
+  declaredSoleCopy,
+  emptyCib,
+  hasLeaseExpired,
+  nodeFacts,
+  type ResourceHistory,
+  withSoleCopy,
+} from '@systole/cib';
 import { expect, test } from 'vitest';
 import { fastWiki, wikiLease } from '../../../test/support/fast-failover.ts';
 import { configured } from '../../diagnostics/test/support.ts';
@@ -103,15 +111,12 @@ test('a node that returns after the takeover resets itself, and its join is igno
   expect(nodeState(bus.cib('n3'), 'n1')?.join).toBe('down');
 });
 
+const recording = (cib: Cib, name: string, node: string): Cib =>
+  withSoleCopy({ ...cib, status: { ...cib.status, copies: {} } }, { name }, declaredSoleCopy(node, 'created'));
+
 test('the record or a promotion shows a takeover, which concerns only a node that still uses the volume', () => {
   const cib = expired().cib('n3');
-  const recorded = (node: string): Cib => ({
-    ...cib,
-    configuration: {
-      ...cib.configuration,
-      constraints: [soleCopyRecord({ name: 'wiki', clone: 'wiki-data' }, node, 'created')],
-    },
-  });
+  const recorded = (node: string): Cib => recording(cib, 'wiki', node);
   const onN2 = (history: ResourceHistory): Cib =>
     editNodeState(cib, 'n2', (state) => ({ ...state, history: [history] }));
   expect(takenOverService(onN2(after('promote', 'wiki-volume', 193, -1)), 'n1', running)).toBe('wiki');
@@ -130,14 +135,12 @@ test('the record or a promotion shows a takeover, which concerns only a node tha
 
 test('a takeover is noticed beside the volume of another service', () => {
   const { status } = expired().cib('n3');
-  const configuration = {
-    ...configured(`${fastWiki}primitive v ocf:systole:volume params name=mail\nclone mail-data v meta promotable=true`),
-    constraints: [soleCopyRecord({ name: 'wiki', clone: 'wiki-data' }, 'n2', 'created')],
-  };
-  expect(takenOverService({ ...emptyCib, status, configuration }, 'n1', running)).toBe('wiki');
-  const constraints = [soleCopyRecord({ name: 'mail', clone: 'mail-data' }, 'n2', 'created')];
-  const onlyMail = { ...emptyCib, status, configuration: { ...configuration, constraints } };
-  expect(takenOverService(onlyMail, 'n1', running)).toBeUndefined();
+  const configuration = configured(
+    `${fastWiki}primitive v ocf:systole:volume params name=mail\nclone mail-data v meta promotable=true`,
+  );
+  const cib = { ...emptyCib, status, configuration };
+  expect(takenOverService(recording(cib, 'wiki', 'n2'), 'n1', running)).toBe('wiki');
+  expect(takenOverService(recording(cib, 'mail', 'n2'), 'n1', running)).toBeUndefined();
 });
 
 test('an expiry is announced once, however long its delivery takes', () => {

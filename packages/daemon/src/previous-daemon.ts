@@ -4,7 +4,21 @@
  */
 import process from 'node:process';
 import { Client } from '@systole/api';
-import { clusterOption, configuredValues, type CopyRecord, copyRecordOf, isEqual, type Json } from '@systole/cib';
+import {
+  type Cib,
+  claimIdOf,
+  clusterOption,
+  configuredValues,
+  type CopyRecord,
+  copyRecordOf,
+  escapeXml,
+  isEqual,
+  type Json,
+  soleCopyId,
+  soleCopyIn,
+  volumeOfRecordKey,
+  volumesOf,
+} from '@systole/cib';
 import type { CommandContext } from '@systole/compat/call/command-context';
 import { runFile } from '@systole/machine/system/run-file';
 import { socketTransport } from '@systole/machine/system/socket-transport';
@@ -17,6 +31,35 @@ async function setValue(node: string | undefined, name: string, value: string | 
   await runFile('crm_attribute', [...owner, '-n', name, ...change]);
 }
 
+/** Each call is conditional on the former record. The daemon accepts it only from an agent, which the instance identifies. */
+async function setSoleCopy(
+  { configuration }: Cib,
+  name: string,
+  expected: CopyRecord,
+  record: CopyRecord,
+): Promise<void> {
+  const [id, before, after] = [soleCopyId(name), soleCopyIn(expected), soleCopyIn(record)];
+  const cibadmin = async (...args: readonly string[]): Promise<void> =>
+    void (await runFile('cibadmin', args, { env: { ...process.env, OCF_RESOURCE_INSTANCE: id } }));
+  const path =
+    before && `//rsc_location[@id='${id}']/rule[@id='${claimIdOf(name, before)}'][expression[@value='${before.node}']]`;
+  if (after === undefined) return path === undefined ? undefined : await cibadmin('--delete', '--xpath', `${path}/..`);
+  const clone = volumesOf(configuration).find((one) => one.name === name)?.clone;
+  if (clone === undefined) throw new Error(`there is no volume ${name}`);
+  const witness = after.witness === undefined ? '' : `-at-${after.witness}`;
+  const rule =
+    `<rule id="${claimIdOf(name, after)}" role="Promoted" score="-INFINITY">` +
+    `<expression id="${id}-node${witness}" attribute="#uname" operation="ne" value="${escapeXml(after.node)}"/></rule>`;
+  if (path !== undefined) return await cibadmin('--replace', '--xpath', path, '--xml-text', rule);
+  await cibadmin(
+    '--create',
+    '--scope',
+    'constraints',
+    '--xml-text',
+    `<rsc_location id="${id}" rsc="${clone}">${rule}</rsc_location>`,
+  );
+}
+
 export async function previousDaemon(): Promise<Pick<CommandContext, 'cib' | 'copies'>> {
   const client = new Client(socketTransport(process.env['SYSTOLE_SOCKET'] || '/run/systole/systole.sock'));
   let cib = await client.cib();
@@ -26,6 +69,8 @@ export async function previousDaemon(): Promise<Pick<CommandContext, 'cib' | 'co
     return nodes.flatMap(({ name, state, unclean }) => (state === 'pending' || unclean === true ? [name] : []));
   };
   const write = async (resource: string, expected: CopyRecord, record: CopyRecord): Promise<void> => {
+    const volume = volumeOfRecordKey(resource);
+    if (volume !== undefined) return await setSoleCopy(cib, volume, expected, record);
     const before = configuredValues(cib.configuration, resource, expected);
     const changed = configuredValues(cib.configuration, resource, record).filter(
       ({ value }, index) => value !== before[index]?.value,

@@ -3,11 +3,15 @@ import {
   type Cib,
   type CopyRecord,
   copyRecordOf,
+  declaredSoleCopy,
   diff,
   emptyCib,
   recordInConfiguration,
+  soleCopyInConfiguration,
+  soleCopyOf,
   statesOf,
   withCopyRecord,
+  withSoleCopy,
 } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { type CibRecord, readCib, restored, writeCib } from '../src/index.ts';
@@ -58,6 +62,32 @@ test('the records stay in the configuration while a node is absent, because it m
   nodes.run(5000);
   const { configuration, status } = nodes.node('n3').cib;
   expect([status.copies, configuration.options]).toEqual([{ db: recordWith('n1', 'n3') }, []]);
+});
+
+test("a volume's record moves to the status, and the previous release finds its constraint on disk", () => {
+  const nodes = new VirtualNodes(['n1', 'n2', 'n3']);
+  nodes.run(8000);
+  const parameters = [{ id: 'set', pairs: [{ id: 'name', name: 'name', value: 'wiki' }] }];
+  const member = { ...database, agent: { ...database.agent, type: 'volume' }, parameters };
+  const resources = [{ kind: 'clone', id: 'data', meta: [], parameters: [], member }] as const;
+  const wiki = { name: 'wiki' };
+  change(nodes, (cib) =>
+    withSoleCopy(
+      { ...cib, configuration: { ...cib.configuration, resources } },
+      wiki,
+      declaredSoleCopy('n1', 'created'),
+    ),
+  );
+  nodes.run(3000);
+  const converted = nodes.node('n2').cib;
+  expect([converted.configuration.constraints, soleCopyOf(converted, wiki)?.node]).toEqual([[], 'n1']);
+  const sole = { node: 'n2', claim: 'a1', isForced: false, witness: 7, since: 5 };
+  change(nodes, (cib) => withSoleCopy(cib, wiki, sole));
+  const saved = nodes.machine('n1').disk.cib as CibRecord;
+  const text = writeCib(saved);
+  const { cib } = restored(JSON.parse(text) as CibRecord)?.state ?? { cib: emptyCib };
+  expect([cib.status.copies, soleCopyInConfiguration(cib.configuration, 'wiki')]).toEqual([undefined, sole]);
+  expect(restored(readCib(text))).toEqual(restored(saved));
 });
 
 test('the previous release finds the last record on disk, and this one reads what it has written', () => {

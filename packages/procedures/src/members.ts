@@ -79,8 +79,8 @@ function needNoLocalData(node: string, { cib: { configuration } }: Observation):
   );
 }
 
-function needOtherCopies(node: string, { cib: { configuration } }: Observation): void {
-  const volume = volumesOf(configuration).find((one) => soleCopyOf(configuration, one) === node);
+function needOtherCopies(node: string, { cib }: Observation): void {
+  const volume = volumesOf(cib.configuration).find((one) => soleCopyOf(cib, one)?.node === node);
   if (volume === undefined) return;
   const other = volume.copies.find((one) => one.node !== node)?.node ?? '';
   throw refused(

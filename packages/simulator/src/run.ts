@@ -33,6 +33,8 @@ export interface Subject {
   readonly volumeRules?: VolumeRules;
   /** Default: the production implementation. */
   readonly tendJob?: typeof tend;
+  /** A law that would report a defect first, although the test is about the law that notices its consequence. */
+  readonly ignoredLaw?: string;
 }
 
 export interface RunResult {
@@ -69,7 +71,7 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
   const settlement = new Settlement();
   let violation: Violation | undefined;
   const broken = (law: string, text: string): void => {
-    if (violation !== undefined) return;
+    if (violation !== undefined || law === subject.ignoredLaw) return;
     violation = { law, at: world.now, text };
     transcript.add(world.now, '', `LAW ${law} BROKEN: ${text}`);
   };

@@ -11,6 +11,8 @@ import {
   type Json,
   namesInConfiguration,
   policyInput,
+  soleCopyId,
+  volumeOfRecordKey,
   withCopyRecord,
 } from '@systole/cib';
 import type { NodeRequest } from '@systole/node';
@@ -61,7 +63,8 @@ export function replacementOf(
   const { copies } = cib.status;
   // Only for feature set 16.
   if (copies === undefined) {
-    const [name = ''] = namesInConfiguration(resource);
+    const volume = volumeOfRecordKey(resource);
+    const [name = ''] = volume === undefined ? namesInConfiguration(resource) : [soleCopyId(volume)];
     const change = diff(cib, withCopyRecord(cib, resource, record));
     return { ...request, change, ifEpoch: cib.version.epoch, origin: { type: 'attribute', name }, isFromTool: true };
   }

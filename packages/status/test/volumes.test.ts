@@ -2,7 +2,7 @@
 import { lint } from '@systole/admission/lint/lint';
 import type { StatusReport } from '@systole/api';
 import { replicationLabel } from '@systole/api/resource-rows';
-import { type Cib, nodeFacts, soleCopyRecord } from '@systole/cib';
+import { type Cib, declaredSoleCopy, nodeFacts, withCopiesInStatus, withSoleCopy } from '@systole/cib';
 import { lost as markLost } from '@systole/crm';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import {
@@ -35,12 +35,8 @@ function copies(n1: string | undefined, n2: string | undefined, holder?: string)
     const values = { 'replication-wiki-volume': report ?? null, 'master-wiki-volume': score };
     cib = report === undefined ? edited(cib, [`node standby ${node}`]) : withAttributeUpdate(cib, { node, values });
   }
-  const record = holder === undefined ? [] : [soleCopyRecord({ name: 'wiki', clone: 'wiki-data' }, holder, 'created')];
-  const { configuration } = cib;
-  return settled(
-    { ...cib, configuration: { ...configuration, constraints: [...configuration.constraints, ...record] } },
-    present,
-  );
+  const sole = holder === undefined ? undefined : declaredSoleCopy(holder, 'created');
+  return settled(withSoleCopy(withCopiesInStatus(cib), { name: 'wiki' }, sole), present);
 }
 
 const statusOf = (cib: Cib): StatusReport =>
@@ -400,13 +396,10 @@ describe('a change of a strict volume', () => {
 });
 
 test('the status shows since when only one copy is current', () => {
-  const { configuration, ...rest } = copies('in-sync', 'broken: not connected to n1', 'n1');
-  const constraints = configuration.constraints.map((one) =>
-    one.kind === 'location' && one.id.endsWith('.record')
-      ? { ...one, rules: one.rules.map((rule) => ({ ...rule, id: `${one.id}-1a2b-since-86460` })) }
-      : one,
+  const sole = { node: 'n1', claim: '1a2b', isForced: false, since: 86_460 };
+  const { resources } = statusOf(
+    withSoleCopy(copies('in-sync', 'broken: not connected to n1', 'n1'), { name: 'wiki' }, sole),
   );
-  const { resources } = statusOf({ ...rest, configuration: { ...configuration, constraints } });
   expect(resources.flatMap(({ replication }) => (replication ? [replicationLabel(replication)] : []))).toEqual([
     'only current copy since 1970-01-02 00:01 UTC',
     'replication broken, last in sync 1970-01-02 00:01 UTC',

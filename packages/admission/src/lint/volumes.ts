@@ -6,8 +6,6 @@ import {
   metaAttribute,
   type ServiceParts,
   servicesOfConfiguration,
-  soleCopyId,
-  soleCopyOf,
   unconditionalValues,
   type Volume,
   volumesOf,
@@ -66,7 +64,6 @@ function cloneSettings({ resources }: Configuration, { clone }: Volume): readonl
 function copies(configuration: Configuration, volume: Volume): readonly Finding[] {
   const { primitive, name } = volume;
   const nodes = volume.copies.map(({ node }) => node);
-  const holder = soleCopyOf(configuration, volume);
   const known = configuration.nodes.map((node) => node.name);
   const replace = (node: string): string => `${sh`systole service replace-node ${name} ${node}`} NODE DEVICE`;
   return [
@@ -89,15 +86,6 @@ function copies(configuration: Configuration, volume: Volume): readonly Finding[
           replace(node),
         ),
       ),
-    ...(holder === undefined || nodes.includes(holder)
-      ? []
-      : [
-          warning(
-            ['volume.unknownHolder', soleCopyId(name), holder],
-            `${primitive} cannot be promoted: ${holder} has the only current copy, but is not in the parameter copies`,
-            `put ${holder} back, or accept the loss of its newer data: ${sh`systole service promote ${name}`} NODE`,
-          ),
-        ]),
   ];
 }
 

@@ -37,7 +37,7 @@ const purposes = new Map(
 
 export const isSoleCopyId = (id: string): boolean => /^drbd-fence-by-systole-.+\.record$/.test(id);
 
-/** The volume agent of every release reads and writes these IDs. A comment could contradict what the agent obeys. */
+/** Only for feature set 16, which keeps the record of a volume in a constraint. */
 function recordPurpose(constraint: Constraint): ConstraintPurpose | undefined {
   if (constraint.kind !== 'location' || !isSoleCopyId(constraint.id)) return undefined;
   return constraint.rules.some(({ id = '' }) => /\.record-(?:created$|forced)/.test(id)) ? 'forced-copy' : 'sole-copy';

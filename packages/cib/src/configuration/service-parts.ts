@@ -17,6 +17,7 @@ import {
 } from './resource-names.ts';
 import { type ServiceParts, servicesOfConfiguration } from './services.ts';
 import { temporaryConstraint } from './temporary-constraints.ts';
+import { promotionBanId, volumesOf } from './volumes.ts';
 
 type Entry = readonly [id: string, part: ServicePart];
 
@@ -32,9 +33,9 @@ export function configuredNames(configuration: Configuration, ...later: readonly
   });
 }
 
-const meaningsIn = ({ constraints }: Configuration, names: ResourceNames): ReadonlyMap<string, ConstraintMeaning> =>
-  new Map(
-    constraints.flatMap((one) => {
+const meaningsIn = (configuration: Configuration, names: ResourceNames): ReadonlyMap<string, ConstraintMeaning> =>
+  new Map([
+    ...configuration.constraints.flatMap((one) => {
       const { isBan } = temporaryConstraint(one.id) ?? {};
       const purpose = constraintPurpose(one);
       const meaning = isBan === undefined ? purpose : isBan ? 'ban' : 'move';
@@ -42,7 +43,10 @@ const meaningsIn = ({ constraints }: Configuration, names: ResourceNames): Reado
         ? [[one.id, meaning] as const]
         : [];
     }),
-  );
+    ...volumesOf(configuration).flatMap((volume) =>
+      (['sole-copy', 'forced-copy'] as const).map((purpose) => [promotionBanId(volume, purpose), purpose] as const),
+    ),
+  ]);
 
 /** The shell command that applies a verb to a resource: `systole service move web n2`, or `systole resource move www n2`. */
 export const commandFor = (names: ResourceNames, verb: ServiceVerb, id: string, ...args: readonly string[]): string =>

@@ -1,11 +1,10 @@
-/** Replicated volumes: the parameters of `ocf:systole:volume`, and the record of which node has the only current copy. */
+/** Replicated volumes: the parameters of `ocf:systole:volume`. */
 import { defined } from '@systole/kernel';
 import { traitsOf } from '@systole/ra/traits';
 import { parseBoolean } from '../model/boolean.ts';
 import type { Configuration } from '../model/configuration.ts';
 import type { Location } from '../model/constraints.ts';
 import type { Resource } from '../model/resources.ts';
-import { INFINITY } from '../model/score.ts';
 import { unconditionalValues } from '../options/read.ts';
 import { constraintPurpose } from './constraint-purpose.ts';
 
@@ -101,52 +100,6 @@ export const volumeNodesOf = ({ constraints }: Configuration, { clone }: Pick<Vo
       one.kind === 'location' && one.resource === clone && constraintPurpose(one) === 'volume-nodes',
   );
 
-/** The prefix makes undo, load and restore treat the constraint as an agent's state. */
-export const soleCopyId = (name: string): string => `drbd-fence-by-systole-${name}.record`;
-
-/** Whether the record allows the promotion of its node even if that copy is outdated. */
-export function isSoleCopyForced({ constraints }: Configuration, { name }: Pick<Volume, 'name'>): boolean {
-  const record = constraints.find(({ id }) => id === soleCopyId(name));
-  return record !== undefined && constraintPurpose(record) === 'forced-copy';
-}
-
-/** The node that has the only current copy. Without such a record, no node has written without its peer. */
-export function soleCopyOf({ constraints }: Configuration, { name }: Pick<Volume, 'name'>): string | undefined {
-  const record = constraints.find(({ id }) => id === soleCopyId(name));
-  const expression = record?.kind === 'location' ? record.rules[0]?.expressions[0] : undefined;
-  return expression?.type === 'attribute' ? expression.value : undefined;
-}
-
-/** When the other copy was last in sync, in milliseconds since 1970. The agent notes it in the ID of the record's rule. */
-export function soleCopySince({ constraints }: Configuration, { name }: Pick<Volume, 'name'>): number | undefined {
-  const record = constraints.find(({ id }) => id === soleCopyId(name));
-  const seconds = /-since-(\d{1,11})$/u.exec((record?.kind === 'location' && record.rules[0]?.id) || '')?.[1];
-  return seconds === undefined ? undefined : Number(seconds) * 1000;
-}
-
-/**
- * The record that allows promotion only on `node`. Afterwards, the agent maintains it.
- *
- * @param cause `created` for the node that has formatted a new volume. `forced` promotes the copy even if it is
- * outdated, and discards the other copy's changes.
- */
-export function soleCopyRecord(
-  { name, clone }: Pick<Volume, 'name' | 'clone'>,
-  node: string,
-  cause: 'created' | 'forced',
-): Location {
-  const id = soleCopyId(name);
-  return {
-    kind: 'location',
-    id,
-    resource: clone,
-    rules: [
-      {
-        id: `${id}-${cause}`,
-        role: 'Promoted',
-        score: -INFINITY,
-        expressions: [{ type: 'attribute', id: `${id}-node`, attribute: '#uname', operation: 'ne', value: node }],
-      },
-    ],
-  };
-}
+/** Names the ban that the policy engine derives from a volume's record. No configured constraint can have such an ID. */
+export const promotionBanId = ({ name }: Pick<Volume, 'name'>, purpose: 'sole-copy' | 'forced-copy'): string =>
+  `#${purpose}-${name}`;

@@ -1,6 +1,7 @@
 /**
  * The records of current copies as feature set 16 stores them, in the configuration: the cluster property `systole_ID_REPL_INFO` for an
- * election, and the permanent node attribute `ID-data-status` for an assignment and for the operator's requests.
+ * election, and the permanent node attribute `ID-data-status` for an assignment and for the operator's requests. A volume has a
+ * constraint (`constraint-form.ts`).
  *
  * Only for feature set 16, except for reading and removing them, which old backups and PostgreSQL's `rep_mode` still need.
  */
@@ -16,7 +17,9 @@ import {
 import type { AttributeSet } from '../model/attributes.ts';
 import type { Configuration } from '../model/configuration.ts';
 import { unconditionalValues } from '../options/read.ts';
+import { soleCopyInConfiguration, volumeOfSoleCopyId, withSoleCopyConstraint } from './constraint-form.ts';
 import { copyKeepersOf, type CopyProtocol } from './keepers.ts';
+import { recordOfSoleCopy, soleCopyIn, volumeOfRecordKey, volumeRecordKey } from './sole-copy.ts';
 
 const propertySet = 'systole-replication';
 const propertyOf = (resource: string): string => `systole_${resource}_REPL_INFO`;
@@ -41,6 +44,8 @@ function wordsByNode<Word extends keyof typeof dataStatuses>(
 }
 
 export function recordInConfiguration(configuration: Configuration, resource: string): CopyRecord {
+  const volume = volumeOfRecordKey(resource);
+  if (volume !== undefined) return recordOfSoleCopy(soleCopyInConfiguration(configuration, volume));
   const requests = wordsByNode(configuration, resource, copyRequests);
   const text = unconditionalValues(configuration.options).get(propertyOf(resource));
   const protocol = copyKeepersOf(configuration).get(resource) ?? (text === undefined ? 'assignment' : 'election');
@@ -57,7 +62,8 @@ export function recordsInConfiguration(configuration: Configuration): Readonly<R
   const former = [...unconditionalValues(configuration.options).keys()].flatMap(
     (name) => /^systole_(.+)_REPL_INFO$/u.exec(name)?.[1] ?? [],
   );
-  const resources = [...new Set([...copyKeepersOf(configuration).keys(), ...former])].toSorted();
+  const volumes = configuration.constraints.flatMap(({ id }) => volumeOfSoleCopyId(id) ?? []).map(volumeRecordKey);
+  const resources = [...new Set([...copyKeepersOf(configuration).keys(), ...former, ...volumes])].toSorted();
   return Object.fromEntries(resources.map((resource) => [resource, recordInConfiguration(configuration, resource)]));
 }
 
@@ -68,7 +74,7 @@ export interface ConfiguredValue {
   readonly value: string | undefined;
 }
 
-/** The values that store a record. */
+/** The values that store the record of a database. */
 export function configuredValues(
   configuration: Configuration,
   resource: string,
@@ -143,9 +149,12 @@ export const withRecords = (
   configuration: Configuration,
   records: Readonly<Record<string, CopyRecord>>,
 ): Configuration =>
-  Object.entries(records)
-    .flatMap(([resource, record]) => configuredValues(configuration, resource, record))
-    .reduce(withValue, configuration);
+  Object.entries(records).reduce((before, [resource, record]) => {
+    const volume = volumeOfRecordKey(resource);
+    return volume === undefined
+      ? configuredValues(before, resource, record).reduce(withValue, before)
+      : withSoleCopyConstraint(before, volume, soleCopyIn(record));
+  }, configuration);
 
 export function withoutRecords(configuration: Configuration): Configuration {
   const none: CopyRecord = { copies: {}, requests: {}, details: {} };

@@ -4,9 +4,9 @@ import type { Cib } from '../model/cib.ts';
 import { recordInConfiguration, recordsInConfiguration, withoutRecords, withRecords } from './configuration-form.ts';
 import { copyKeepersOf } from './keepers.ts';
 
-type Stored = Pick<Cib, 'configuration' | 'status'>;
+export type StoredCopies = Pick<Cib, 'configuration' | 'status'>;
 
-export function copyRecordOf({ configuration, status: { copies } }: Stored, resource: string): CopyRecord {
+export function copyRecordOf({ configuration, status: { copies } }: StoredCopies, resource: string): CopyRecord {
   if (copies === undefined) return recordInConfiguration(configuration, resource);
   const record = (Object.hasOwn(copies, resource) ? copies[resource] : undefined) ?? emptyCopyRecord;
   // A machine that joins under the name of a removed node has other data. An election detects that, and must still wait for the old one.
@@ -18,7 +18,7 @@ export function copyRecordOf({ configuration, status: { copies } }: Stored, reso
   return { ...rest, copies: isElection ? record.copies : states };
 }
 
-export const copyRecordsOf = ({ configuration, status }: Stored): Readonly<Record<string, CopyRecord>> =>
+export const copyRecordsOf = ({ configuration, status }: StoredCopies): Readonly<Record<string, CopyRecord>> =>
   status.copies ?? recordsInConfiguration(configuration);
 
 export function withCopyRecord(cib: Cib, resource: string, record: CopyRecord): Cib {

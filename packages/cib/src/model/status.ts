@@ -15,7 +15,7 @@ export interface Status {
   /** The records of the scheduled jobs, by primitive. They are stored on disk, and not exported as XML. */
   readonly jobs?: Readonly<Record<string, JobRecord>>;
   /**
-   * Which copies of each replicated database are current, by primitive. The records are stored on disk, outlast their resources, and are not
+   * Which copies of each replicated database or volume are current, by primitive or by `volume:NAME`. The records are stored on disk, and are not
    * exported as XML. Read them with `copyRecordOf`.
    */
   readonly copies?: Readonly<Record<string, CopyRecord>>;

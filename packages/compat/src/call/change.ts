@@ -1,5 +1,4 @@
 /** How the tools change the CIB: on the cluster through the node's admission control, or in the file that `CIB_file` names. */
-import { altersCopyRecord } from '@systole/admission/copy-records';
 import type { Override } from '@systole/api';
 import { type Cib, diff, type Origin } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
@@ -50,9 +49,7 @@ export async function changeCib(
     const configuration = isMarked
       ? withAgentMarks(cib.configuration, after.configuration, isAgent)
       : after.configuration;
-    const isOverride =
-      !isAgent &&
-      (overridesAgentState(cib.configuration, configuration) || altersCopyRecord(cib.configuration, configuration));
+    const isOverride = !isAgent && overridesAgentState(cib.configuration, configuration);
     const request = {
       type: 'change',
       change: diff(cib, { ...after, configuration }),

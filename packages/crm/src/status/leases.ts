@@ -52,7 +52,7 @@ export function withLeaseExpired(cib: Cib, { node, service }: LeaseExpired): Cib
 export function takenOverService(cib: Cib, node: string, found: readonly ResourceHistory[]): string | undefined {
   const { configuration, status } = cib;
   const hasSuccessor = (volume: Volume): boolean => {
-    const holder = soleCopyOf(configuration, volume);
+    const holder = soleCopyOf(cib, volume)?.node;
     if (holder !== undefined) return holder !== node;
     return status.nodes
       .flatMap(({ history }) => history.find(({ id }) => id === volume.primitive)?.operations ?? [])

@@ -1,5 +1,5 @@
 /** Finds the planned moves that would hand a primary's role to a replica that is broken, or that may not be promoted yet. */
-import { type Cib, isSwitchoverTarget, parseScore, policyInput, soleCopyId, volumesOf } from '@systole/cib';
+import { type Cib, isSwitchoverTarget, parseScore, policyInput, volumesOf, withSoleCopy } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { observedRows, publishedScore, readClusterState } from '@systole/pe';
@@ -67,12 +67,8 @@ const asIfPromotable = (cib: Cib, replicas: readonly Replica[]): Cib =>
     withoutSoleCopyRecords(cib),
   );
 
-function withoutSoleCopyRecords(cib: Cib): Cib {
-  const { configuration } = cib;
-  const records = new Set(volumesOf(configuration).map(({ name }) => soleCopyId(name)));
-  const constraints = configuration.constraints.filter(({ id }) => !records.has(id));
-  return records.size === 0 ? cib : { ...cib, configuration: { ...configuration, constraints } };
-}
+const withoutSoleCopyRecords = (cib: Cib): Cib =>
+  volumesOf(cib.configuration).reduce((before, volume) => withSoleCopy(before, volume, undefined), cib);
 
 /** Why the step from `before` to `after` must be refused, if it must. The policy engine runs only if a replica cannot take over. */
 export function refusalOfBrokenPromotion(before: Cib, after: Cib, present: Present): string | undefined {

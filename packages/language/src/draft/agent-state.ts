@@ -73,6 +73,7 @@ const agentNamesOf = (item: Item): readonly string[] => [
 const isAgentConstraint = (item: Item): item is ItemOf<'constraint'> =>
   item.kind === 'constraint' && (isDrbdFence(item) || marksOf(item).length > 0);
 
+/** Files and backups of earlier releases have the record of a volume as a constraint. */
 const isVolumeRecord = ({ kind, id }: Item): boolean => kind === 'constraint' && isSoleCopyId(id);
 
 function withoutRedisRecords(item: Item): Item {
@@ -269,7 +270,7 @@ export function replacementOf(
  */
 export function rolledBack(live: Configuration, earlier: Configuration, origins: readonly Origin[]): Configuration {
   const writes = origins.filter(mayWriteAgentState);
-  // The service commands write the record of a volume too.
+  // Only for feature set 16, whose service commands write the record of a volume into the configuration.
   const hasVolumes = [live, earlier].some((one) => volumesOf(one).length > 0);
   if (writes.length === 0 && !hasVolumes) return restorable(earlier, live);
   const isWritten = (name: string): boolean =>

@@ -34,7 +34,7 @@ export function wantedGuards({ cib, self, isLastVote, isSupported, device, killC
     const addresses = addressIds.flatMap((id) => killCommandOf(id) ?? []);
     const programs = servers.flatMap((id) => killCommandOf(id) ?? []);
     if (obstacle !== undefined || volume === undefined || addresses.length + programs.length === 0) return [];
-    if (!isServiceManaged(configuration, service) || soleCopyOf(configuration, volume) === self) return [];
+    if (!isServiceManaged(configuration, service) || soleCopyOf(cib, volume)?.node === self) return [];
     const targets = [...addressIds, ...servers];
     const durationMs = delayMs + (device === undefined ? 0 : voteWaitMs[device]);
     return [{ service: name, durationMs, resources: [volume.primitive, ...targets], targets, addresses, programs }];

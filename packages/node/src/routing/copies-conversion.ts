@@ -1,5 +1,5 @@
 /** Only for feature set 16: moves the records of current copies to the status, once every node has a release that reads them there. */
-import { type Cib, copyKeepersOf, diff, proceduresIn, withCopiesInStatus } from '@systole/cib';
+import { type Cib, copyKeepersOf, diff, proceduresIn, volumesOf, withCopiesInStatus } from '@systole/cib';
 import { clusterAuthor, type Controller, storesCopiesInStatus } from '@systole/crm';
 import type { NodeContext } from './node-context.ts';
 
@@ -37,7 +37,8 @@ export class CopiesConversion {
 
   /** An absent node may still have the previous release. So may the daemon that has planned a procedure's changes. */
   #isDue({ configuration, status }: Cib): boolean {
-    if (copyKeepersOf(configuration).size === 0 || proceduresIn(status).length > 0) return false;
+    if (copyKeepersOf(configuration).size + volumesOf(configuration).length === 0 || proceduresIn(status).length > 0)
+      return false;
     const { dc, isAgreed, quorum, members } = this.#crm.state;
     return (
       dc === this.#self &&

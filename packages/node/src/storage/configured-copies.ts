@@ -8,7 +8,8 @@ import type { CibRecord, StoredEntry } from '../context/contract.ts';
 import { restored } from './durable-cib.ts';
 
 export interface DowngradableRecord extends CibRecord {
-  readonly withCopies?: Pick<Cib['configuration'], 'options' | 'nodes'> & Pick<Cib['status'], 'copies'>;
+  readonly withCopies?: Pick<Cib['configuration'], 'options' | 'nodes' | 'constraints'> &
+    Required<Pick<Cib['status'], 'copies'>>;
 }
 
 function changesCopies({ message }: StoredEntry): boolean {
@@ -29,15 +30,15 @@ export function toDowngradable(given: CibRecord): DowngradableRecord {
   const replica = record.replica as Partial<ReplicaState>;
   const copies = replica.cib?.status.copies;
   if (replica.cib === undefined || copies === undefined) return record;
-  const { options, nodes } = replica.cib.configuration;
+  const { options, nodes, constraints } = replica.cib.configuration;
   const cib = withCopiesInConfiguration(replica.cib);
-  return { ...record, replica: { ...replica, cib }, withCopies: { options, nodes, copies } };
+  return { ...record, replica: { ...replica, cib }, withCopies: { options, nodes, constraints, copies } };
 }
 
 export function fromDowngradable({ withCopies, ...record }: DowngradableRecord): CibRecord {
   if (withCopies === undefined) return record;
   const { cib, records } = record.replica as ReplicaState;
-  const { options, nodes, ...status } = withCopies;
-  const configuration = { ...cib.configuration, options, nodes };
-  return { ...record, replica: { cib: { ...cib, configuration, status: { ...cib.status, ...status } }, records } };
+  const { copies, ...sections } = withCopies;
+  const configuration = { ...cib.configuration, ...sections };
+  return { ...record, replica: { cib: { ...cib, configuration, status: { ...cib.status, copies } }, records } };
 }

@@ -1,5 +1,5 @@
-/** Reads all configured constraints. A constraint with an error is reported and ignored as a whole. */
-import { evaluateRule } from '@systole/cib';
+/** Reads all configured constraints, and the records of the volumes. A constraint with an error is reported and ignored as a whole. */
+import { evaluateRule, isSoleCopyId, promotionBansOf } from '@systole/cib';
 import type { ClusterState, Message } from '../observe/cluster-state.ts';
 import { readColocation } from './colocations.ts';
 import { readLocation } from './locations.ts';
@@ -26,7 +26,9 @@ export function readRelations(observed: ClusterState): Relations {
     else messages.push({ level: 'error', text: `constraint ${id} is ignored: ${relations.error}` });
   };
 
-  for (const constraint of state.cib.configuration.constraints) {
+  // Only for feature set 16, whose records are constraints. They count only through `promotionBansOf`.
+  const configured = state.cib.configuration.constraints.filter(({ id }) => !isSoleCopyId(id));
+  for (const constraint of [...configured, ...promotionBansOf(state.cib)]) {
     const { id, lifetime = [] } = constraint;
     if (lifetime.length > 0 && !lifetime.some((rule) => evaluateRule(rule, state.ruleContext))) continue;
     switch (constraint.kind) {

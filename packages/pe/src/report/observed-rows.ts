@@ -43,7 +43,7 @@ export function observedRows(state: ClusterState): readonly ObservedRow[] {
   const hasTickets = state.cib.configuration.constraints.some(({ kind }) => kind === 'ticket');
   const tickets = hasTickets ? ticketDependents(readConstraints(state)) : undefined;
   let timeRules: ReadonlyMap<string, string> | undefined;
-  const volumes = serviceVolumes(state.cib.configuration);
+  const volumes = serviceVolumes(state.cib);
   return resourceRows(state, { isComplete: true }).map((planned): ObservedRow => {
     const row = withoutLostCopies(state, planned);
     const name = row.inside ?? resourceIdOf(row.id);

@@ -1,11 +1,10 @@
 /** The state of the copies of replicated volumes. An agent's report can be a monitor interval old, but the record never is. */
 import {
-  type Configuration,
+  type Cib,
   parseVerification,
   type Replication,
   servicesOfConfiguration,
   soleCopyOf,
-  soleCopySince,
   type Verification,
   verifiedAttribute,
   type Volume,
@@ -20,24 +19,16 @@ export interface ServiceVolume extends Volume {
 }
 
 /** By the ID of the primitive. */
-export const serviceVolumes = (configuration: Configuration): ReadonlyMap<string, ServiceVolume> =>
-  new Map(
-    (volumesOf(configuration).length === 0 ? [] : servicesOfConfiguration(configuration)).flatMap(({ name, volume }) =>
-      volume === undefined
-        ? []
-        : [
-            [
-              volume.primitive,
-              {
-                ...volume,
-                service: name,
-                soleCopy: soleCopyOf(configuration, volume),
-                soleSince: soleCopySince(configuration, volume),
-              },
-            ] as const,
-          ],
-    ),
+export function serviceVolumes(cib: Cib): ReadonlyMap<string, ServiceVolume> {
+  const services = volumesOf(cib.configuration).length === 0 ? [] : servicesOfConfiguration(cib.configuration);
+  return new Map(
+    services.flatMap(({ name: service, volume }) => {
+      if (volume === undefined) return [];
+      const { node: soleCopy, since } = soleCopyOf(cib, volume) ?? {};
+      return [[volume.primitive, { ...volume, service, soleCopy, soleSince: since && since * 1000 }] as const];
+    }),
   );
+}
 
 /** Each node knows only the comparisons that it has run as the primary. */
 export const lastVerification = (

@@ -35,7 +35,7 @@ save_recent_writes() {
 
 # An operator may have promoted a restored snapshot. DRBD's bitmaps then lack what was written between the snapshot and the disconnect.
 distrust_peer_if_forced() {
-	[ "$rule_id" = "$record_id-forced" ] || return 0
+	[ "$standing" = chosen ] || return 0
 	dd if=/dev/zero bs=4096 count=1 status=none >>"$recent_writes_file" && sync -d "$recent_writes_file" "${recent_writes_file%/*}"
 }
 

@@ -46,16 +46,16 @@ unblock_port_if_safe() {
 	read_record && read_state && read_peer_report && query_attribute "$acknowledgment_attribute" "$peer" || return
 	unacknowledged=''
 	# A peer with an earlier release acknowledges nothing.
-	[ -n "$peer_state" ] && [ "${value:-$rule_id}" = "$rule_id" ] || unacknowledged=yes
+	[ -n "$peer_state" ] && [ "${value:-$claim_id}" = "$claim_id" ] || unacknowledged=yes
 	must_block_port || unblock_port
 }
 
 acknowledge_claim() {
-	echo "$rule_id" >"$runtime/acknowledged"
+	echo "$claim_id" >"$runtime/acknowledged"
 }
 
 publish_acknowledgment() {
 	read -r acknowledged 2>/dev/null <"$runtime/acknowledged" || acknowledged=-
-	if [ "$acknowledged" != "$rule_id" ] && may_acknowledge_claim; then acknowledge_claim && acknowledged=$rule_id; fi
+	if [ "$acknowledged" != "$claim_id" ] && may_acknowledge_claim; then acknowledge_claim && acknowledged=$claim_id; fi
 	publish_attribute "$acknowledgment_attribute" "$acknowledged"
 }

@@ -1,31 +1,26 @@
 # shellcheck shell=sh disable=SC2034,SC2154 # the variables are shared with the other files of the agent
-# The cluster's record of which node has the only current copy: a constraint that forbids promotion on every other node.
+# The cluster's record of which node has the only current copy. The policy engine promotes no other node.
 #
-# Each change is a compare-and-set that a quorum has on disk. Each claim gives the rule a new ID, so a release that is still
-# in flight no longer matches.
+# Each change is a compare-and-set that a quorum has on disk. Each claim has a new ID, so a release that is still in flight no longer matches.
 
-record_id=drbd-fence-by-systole-$name.record
-
-# Only an agent may write the record, so the call needs an instance. This one is no resource, so the daemon answers from the current
-# configuration, even during a stop.
-cib() {
-	OCF_RESOURCE_INSTANCE=$record_id cibadmin "$@" 9>&-
+# ask_record COMMAND ARGUMENT...: sets the variables `answered_*` and `unbound` from the record after the command.
+ask_record() {
+	record_command=$1 && shift
+	record=$(systole-copies "$record_command" "$name" "$@" 9>&-) || return
+	read -r answered_node answered_id answered_standing answered_witness unbound <<END
+$record
+END
+	is_listed "$answered_standing" 'none claimed forced chosen' && [ -n "$answered_witness" ]
 }
 
-# Sets `holder`, `forced`, `witness`, `alone_since` and `rule_id`. Fails if the daemon does not respond.
+# Sets `holder`, `standing`, `forced`, `witness` and `claim_id`. Fails if the daemon does not respond.
 read_record() {
-	holder=none forced='' witness='' rule_id='' alone_since=''
-	record=$(cib --query --xpath "//rsc_location[@id='$record_id']/rule" 2>/dev/null) || { [ $? = 105 ] && return; } || return 1
-	rule_id=${record#* id=\"} rule_id=${rule_id%%\"*} holder=peer
-	case $record in *" value=\"$self\""*) holder=self ;; esac
-	case $rule_id in "$record_id"-forced* | "$record_id-created") forced=yes ;; esac
-	case $record in *"$record_id-node-at-"*) witness=${record#*"$record_id-node-at-"} witness=${witness%%\"*} ;; esac
-	is_number "$witness" || witness=''
-	case ${rule_id#"$record_id"} in *-since-*) alone_since=${rule_id##*-since-} ;; esac
-}
-
-own_rule() {
-	rule_path="//rsc_location[@id='$record_id']/rule[@id='$rule_id'][expression[@value='$self']]"
+	holder=none standing=none forced='' witness='' claim_id=''
+	ask_record sole-copy || return 1
+	[ "$answered_standing" != none ] || return 0
+	holder=peer standing=$answered_standing witness=${answered_witness#-} claim_id=$answered_id
+	[ "$answered_node" != "$self" ] || holder=self
+	[ "$standing" = claimed ] || forced=yes
 }
 
 # with_record_lock COMMAND...: keeps the monitor's release and the handlers' claims apart. The command runs in a subshell.
@@ -34,19 +29,9 @@ with_record_lock() (
 	flock -w 20 9 && "$@"
 )
 
-# Notes whether only one side of a partition can have quorum. The monitors do this, so that a failover does not have to ask.
-note_quorum_mode() {
-	case $(corosync-quorumtool -s) in
-	*2Node* | '') policy=ignore ;;
-	*) policy=$(crm_attribute -t crm_config -n no-quorum-policy -G -q -d stop) || policy=ignore ;;
-	esac
-	if [ "$policy" = ignore ]; then rm -f "$runtime/exclusive-quorum"; else : >"$runtime/exclusive-quorum"; fi
-}
-
-# Whether the peer must obey the record. If both sides can have quorum, it must be a member, fenced or shut down.
+# Whether the peer must obey the record, as of the daemon's last answer. If both sides can have quorum, it must be a member, fenced or shut down.
 is_peer_bound() {
-	[ -e "$runtime/exclusive-quorum" ] ||
-		crm_mon --output-as=xml 9>&- | tr '\n' ' ' | grep -o "<node name=\"$peer\"[^>]*>" | grep 'pending="false"' | grep -q 'unclean="false"'
+	! is_listed "$peer" "$unbound"
 }
 
 # Records this node, on condition that the record is still what read_record has found.
@@ -54,7 +39,7 @@ write_claim() {
 	true >"$runtime/peer-stale" || log "cannot write $runtime/peer-stale"
 	choose_witness
 	distrust_peer_if_forced 9>&- || log "cannot write $recent_writes_file"
-	is_peer_bound && write_rule "$self" && is_peer_bound || return
+	is_peer_bound && write_record "$self" && is_peer_bound || return
 	# The witness is a few seconds old, and the activity log has the writes since then.
 	if [ -n "$shared_position" ] && [ "$peer_disk" != UpToDate ]; then save_recent_writes 9>&- || log "cannot write $recent_writes_file"; fi
 	forget shared-position
@@ -67,36 +52,16 @@ record_peer() {
 	[ "$holder $disk" = 'none Outdated' ] || return 0
 	recall_disk && read_position
 	witness=$position
-	write_rule "$peer"
+	write_record "$peer"
 }
 
-# write_rule NODE
-write_rule() {
+# write_record NODE: fails if the record has changed since read_record, or names another node.
+write_record() {
 	read -r nonce </proc/sys/kernel/random/uuid
+	new_standing=claimed
 	# An operator's decision must survive until DRBD considers the copy UpToDate.
-	[ -z "$forced" ] || [ "$disk" = UpToDate ] || nonce=forced$nonce
-	[ "$holder" != none ] || alone_since=$(date +%s)
-	rule="<rule id=\"$record_id-${nonce%%-*}${alone_since:+-since-$alone_since}\" role=\"Promoted\" score=\"-INFINITY\">"
-	rule="$rule<expression id=\"$record_id-node${witness:+-at-$witness}\" attribute=\"#uname\" operation=\"ne\" value=\"$1\"/></rule>"
-	case $holder in
-	self) own_rule && cib --replace --xpath "$rule_path" --xml-text "$rule" ;;
-	none) create_record "$name-data" 2>/dev/null || { find_clone && create_record "$clone"; } ;;
-	*) return 1 ;;
-	esac
-}
-
-create_record() {
-	cib --create --scope constraints --xml-text "<rsc_location id=\"$record_id\" rsc=\"$1\">$rule</rsc_location>"
-}
-
-# An operator may have renamed the clone.
-find_clone() {
-	clone=$(cib --query --no-children --xpath "//primitive[@id='$primitive']/..") || return
-	clone=${clone#* id=\"} clone=${clone%%\"*}
-}
-
-delete_record() {
-	own_rule && cib --delete --xpath "$rule_path/.."
+	[ -z "$forced" ] || [ "$disk" = UpToDate ] || new_standing=forced
+	ask_record claim "$1" "${claim_id:--}" "${nonce%%-*}" $new_standing "${witness:--}"
 }
 
 # Records this node if its copy is current. Call it with the lock.
@@ -107,5 +72,5 @@ claim() {
 # Call it with the lock. It reads the facts again, because the link may have failed before the lock was taken.
 release() {
 	read_record && read_state || return
-	! may_release || delete_record
+	! may_release || ask_record release "$self" "$claim_id"
 }

@@ -6,7 +6,6 @@ promotable_score=100
 protection_attribute=volume-protection-$primitive
 # A disk that keeps failing interrupts the primary's writes each time that it reconnects.
 reattach_interval_ms=20000
-quorum_mode_interval_ms=30000
 # DRBD tries to connect every 3 s.
 unreachable_ms=15000
 # Enough to reset a copy, or to outdate and withhold it, and then to connect it.
@@ -237,10 +236,6 @@ publish() {
 	report_replication "$state" "$lag" "$cause${codes:+ [code=$codes]}"
 }
 
-refresh_quorum_mode() {
-	! is_due quorum $quorum_mode_interval_ms || note_quorum_mode
-}
-
 # Takes the next steps towards two current copies. A step that fails is repeated by the next monitor.
 advance() {
 	read_clock
@@ -269,7 +264,6 @@ converge() {
 	protect_link
 	connect_problem=${encryption_problem:-$connect_problem}
 	update_configuration
-	refresh_quorum_mode
 	note_shared_position
 	follow_resync
 	note_peer_state

@@ -1,4 +1,4 @@
-/** The record of which copies of a replicated database are current. The cluster stores it, and the agents of all kinds maintain it. */
+/** The record of which copies of a replicated database or volume are current. The cluster stores it, and the agents of all kinds maintain it. */
 
 /**
  * `primary`: it has every acknowledged write, and was promoted last. `current`: it has them too. `outdated`: it may lack some. `held`: it may
@@ -20,9 +20,9 @@ export interface CopyRecord {
   readonly details: Readonly<Record<string, string>>;
 }
 
-/** Reads the record of a database, or replaces it if it still equals `expected`. */
+/** Reads a record, or replaces it if it still equals `expected`. */
 export interface CopiesRequest {
-  /** The ID of the primitive. */
+  /** The ID of a database's primitive, or `volume:NAME`. */
   readonly resource: string;
   readonly replace?: { readonly expected: CopyRecord; readonly record: CopyRecord };
 }

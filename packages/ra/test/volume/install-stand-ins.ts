@@ -11,7 +11,7 @@ export function installStandIns(directory: string): void {
   symlinkSync(locate('flock'), join(directory, 'real-flock'));
   for (const file of readdirSync(standIns)) {
     for (const [name] of readFileSync(join(standIns, file), 'utf8').matchAll(/(?<=^tool_)\w+/gmu)) {
-      const program = name.replace(/^(mkfs|rpc)_/u, '$1.').replace(/^corosync_/u, 'corosync-');
+      const program = name.replace(/^(mkfs|rpc)_/u, '$1.').replace(/^systole_/u, 'systole-');
       const launcher = `#!/bin/sh\n. '${standIns}/call.sh'\n. '${standIns}/${file}'\ncall ${program} tool_${name} "$@"\n`;
       writeFileSync(join(directory, program), launcher, { mode: 0o755 });
     }

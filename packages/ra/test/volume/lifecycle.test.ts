@@ -1,6 +1,6 @@
 /** The volume agent's start, promotion, demotion and stop. */
 import { describe, expect, test } from 'vitest';
-import { copiesWith, disconnected, inSync, ownId, recordFor, recordId, useMachines } from './machine.ts';
+import { copiesWith, disconnected, inSync, noRecord, ownId, recordFor, recordId, useMachines } from './machine.ts';
 
 const { primary, secondary, stopped } = useMachines();
 
@@ -182,10 +182,10 @@ describe('promote', () => {
   test("keeps an operator's decision in the record until the copy is UpToDate", () => {
     const node = secondary().set({ drbd: { ...outdatedPeer, disk: 'Outdated' }, cluster: recordFor('n1', 'forced') });
     expect(node.fail('drbdsetup primary *').run('promote').code).toBe(1);
-    expect(node.cluster.ruleId).toMatch(`${recordId}-forced0`);
+    expect(node.cluster.claimId).toMatch(`${recordId}-forced0`);
     expect(node.clearHooks().run('promote').code).toBe(0);
     node.handler('fence-peer');
-    expect(node.cluster.ruleId).not.toContain('forced');
+    expect(node.cluster.claimId).not.toContain('forced');
   });
 });
 
@@ -219,7 +219,7 @@ describe('demote and stop', () => {
     ['claims the record if the peer is behind', outdatedPeer, '', 'n1'],
     ['claims nothing if the peer is unknown', disconnected, '', ''],
   ] as const)('a stop %s', ([, drbd, before, after]) => {
-    const node = secondary().set({ drbd, cluster: recordFor(before) });
+    const node = secondary().set({ drbd, cluster: before === '' ? noRecord : recordFor(before) });
     expect([node.run('stop').code, node.cluster.holder]).toEqual([0, after]);
   });
 });

@@ -60,14 +60,13 @@ const healthyCluster = {
   recordId,
   /** The node that the record names. */
   holder: '',
-  ruleId: '',
+  claimId: '',
+  standing: 'none',
   witness: '',
-  clone: 'wiki-data',
   quorum: 'yes',
-  twoNode: '',
-  noQuorumPolicy: 'stop',
-  /** `member`, `offline`, `pending` or `unclean`. */
-  peer: 'member',
+  /** The nodes that may be acting on another record, and those that are once a change has been written. */
+  unbound: '',
+  unboundAfterChange: '',
   /** The peer's node attributes. */
   peerReport: `proven 201 ${generation}`,
   peerAcknowledged: '-',
@@ -80,9 +79,10 @@ export type ClusterState = typeof healthyCluster;
 
 export const recordFor = (holder: string, suffix = 'earlier'): Partial<ClusterState> => ({
   holder,
-  ruleId: `${recordId}-${suffix}`,
+  claimId: `${recordId}-${suffix}`,
+  standing: suffix === 'forced' ? 'chosen' : 'claimed',
 });
-export const noRecord: Partial<ClusterState> = { holder: '', ruleId: '' };
+export const noRecord: Partial<ClusterState> = { holder: '', claimId: '', standing: 'none' };
 
 const emptyDisk = {
   /** The ID in DRBD's metadata. Empty if there is no metadata. */

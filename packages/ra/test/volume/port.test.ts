@@ -20,7 +20,7 @@ test('the port is blocked before writes resume, and until the peer acknowledges 
     node.set({ cluster: { peerAcknowledged } }).run('monitor');
     expect(rulesOf(node)).toMatch(bothRules);
   }
-  node.set({ cluster: { peerAcknowledged: node.cluster.ruleId } }).run('monitor');
+  node.set({ cluster: { peerAcknowledged: node.cluster.claimId } }).run('monitor');
   expect(rulesOf(node)).toBe('');
 });
 

@@ -20,7 +20,7 @@ test.for([
 
 describe('the fence-peer handler', () => {
   test('claims the record under the lock, and only then lets DRBD resume', () => {
-    const node = suspendedPrimary().before('cibadmin *', whileLocked).hurry();
+    const node = suspendedPrimary().before('systole-copies *', whileLocked).hurry();
     expect(node.handler('fence-peer').code).toBe(peerOutdated);
     expect(node.cluster.holder).toBe('n1');
   });
@@ -59,8 +59,8 @@ describe('the fence-peer handler', () => {
   });
 
   test.for([
-    ['creates', noRecord, 'cibadmin --create *'],
-    ['renews', recordFor('n1'), 'cibadmin --replace *'],
+    ['creates', noRecord, 'systole-copies claim *'],
+    ['renews', recordFor('n1'), 'systole-copies claim *'],
   ] as const)('loses to a peer that is recorded just before it %s the record', ([, cluster, write]) => {
     const node = suspendedPrimary()
       .set({ cluster })
@@ -78,51 +78,30 @@ describe('the fence-peer handler', () => {
     expect([node.handler('fence-peer').code, node.cluster.holder]).toEqual([1, '']);
   });
 
-  test('gives the rule a new ID, so that a delayed release does not remove the claim', () => {
+  test('gives each claim a new ID, so that a delayed release does not remove the claim', () => {
     const node = suspendedPrimary().set({ cluster: recordFor('n1') });
     expect(node.handler('fence-peer').code).toBe(peerOutdated);
-    const { ruleId } = node.cluster;
+    const { claimId } = node.cluster;
     expect(node.handler('fence-peer').code).toBe(peerOutdated);
-    expect(new Set([`${recordId}-earlier`, ruleId, node.cluster.ruleId]).size).toBe(3);
-  });
-
-  test('finds a clone that has been renamed', () => {
-    const node = suspendedPrimary().set({ cluster: { clone: 'renamed' } });
-    expect([node.handler('fence-peer').code, node.cluster.holder]).toEqual([peerOutdated, 'n1']);
+    expect(new Set([`${recordId}-earlier`, claimId, node.cluster.claimId]).size).toBe(3);
   });
 });
 
 describe('if both sides of a partition can have quorum', () => {
-  function partitioned(cluster: object, peer: string): Machine {
-    const node = primary().set({ cluster }).advanceClock(31);
-    node.run('monitor');
-    return node.set({ drbd: { ...disconnected, suspended: 'fencing' }, cluster: { peer } }).hurry();
-  }
-
   test.for([
-    [{ twoNode: 'yes' }, 'unclean', 1, ''],
-    [{ twoNode: 'yes' }, 'pending', 1, ''],
-    [{ noQuorumPolicy: 'ignore' }, 'unclean', 1, ''],
-    [{ twoNode: 'yes' }, 'member', peerOutdated, 'n1'],
-    [{ twoNode: 'yes' }, 'offline', peerOutdated, 'n1'],
-    [{ twoNode: '' }, 'unclean', peerOutdated, 'n1'],
-  ] as const)('with %o and a peer that is %s, the handler exits with %i', ([cluster, peer, code, holder]) => {
-    const node = partitioned(cluster, peer);
+    ['n2', 1, ''],
+    ['n3 n2', 1, ''],
+    ['n22', peerOutdated, 'n1'],
+  ] as const)('with the unbound nodes %s, the handler exits with %i', ([unbound, code, holder]) => {
+    const node = suspendedPrimary().set({ cluster: { unbound } }).hurry();
     expect([node.handler('fence-peer').code, node.cluster.holder]).toEqual([code, holder]);
   });
 
   test('a claim does not count if the peer is lost while it is written', () => {
-    const node = partitioned({ twoNode: 'yes' }, 'member').after('cibadmin --create *', {
-      cluster: { peer: 'unclean' },
-    });
-    expect(node.handler('fence-peer').code).toBe(1);
-  });
-
-  test.for(['corosync-quorumtool *', 'crm_attribute -t *'])('that is assumed when %s fails', (call) => {
-    const node = primary().fail(call).advanceClock(31);
-    node.run('monitor');
-    node.set({ drbd: disconnected, cluster: { peer: 'unclean' } }).hurry();
-    expect(node.handler('fence-peer').code).toBe(1);
+    const node = suspendedPrimary()
+      .set({ cluster: { unboundAfterChange: 'n2' } })
+      .hurry();
+    expect([node.handler('fence-peer').code, node.cluster.holder]).toEqual([1, 'n1']);
   });
 });
 
@@ -130,7 +109,7 @@ describe('the handler before a resynchronization', () => {
   const source = { replication: 'WFBitMapS', peerDisk: 'Outdated' };
 
   test('claims the record under the lock', () => {
-    const node = primary().set({ drbd: source }).before('cibadmin *', whileLocked);
+    const node = primary().set({ drbd: source }).before('systole-copies *', whileLocked);
     expect([node.handler('before-resync-source').code, node.cluster.holder]).toEqual([0, 'n1']);
   });
 
@@ -163,7 +142,7 @@ describe('a primary that loses its disk while it has the record', () => {
   });
 
   test('refuses the resynchronization if that happens during its claim, and keeps the record when it stops', () => {
-    const node = reconnected().before('cibadmin --replace *', { drbd: diskless });
+    const node = reconnected().before('systole-copies claim *', { drbd: diskless });
     expect(node.handler('before-resync-source').code).toBe(1);
     expect([node.run('stop').code, node.cluster.holder]).toEqual([0, 'n1']);
   });
@@ -171,15 +150,11 @@ describe('a primary that loses its disk while it has the record', () => {
   test('keeps the record although a slow monitor had seen both disks in sync before the claim', () => {
     const runtime = 'run/resource-agents/volume-wiki';
     // The fence-peer handler begins its claim during the monitor, and has finished it when the monitor gets the lock.
+    const claim = { drbd: disconnected, cluster: recordFor('n1'), shell: `: >${runtime}/peer-stale` };
     const node = primary()
-      .advanceClock(60)
-      .before('corosync-quorumtool *', {
-        drbd: disconnected,
-        cluster: recordFor('n1'),
-        shell: `: >${runtime}/peer-stale`,
-      })
+      .after('drbdsetup events2 *', claim, { last: 1 })
       .before('flock *', { shell: `rm -f ${runtime}/shared-position` });
-    expect(node.run('monitor').calls).toContainEqual(expect.stringMatching(/^corosync-quorumtool/u));
+    expect(node.run('monitor').calls).toContainEqual(expect.stringMatching(/^flock/u));
     expect([node.clearHooks().set({ drbd: diskless }).run('monitor').code, node.cluster.holder]).toEqual([9, 'n1']);
   });
 
@@ -203,7 +178,7 @@ describe('a primary that loses its disk while it has the record', () => {
   });
 
   test('hands over if a monitor has seen both disks in sync', () => {
-    const node = reconnected().set({ drbd: inSync }).fail('cibadmin --delete *');
+    const node = reconnected().set({ drbd: inSync }).fail('systole-copies release *');
     expect([node.run('monitor').code, node.cluster.holder]).toEqual([8, 'n1']);
     expect([node.clearHooks().set({ drbd: diskless }).run('monitor').code, node.cluster.holder]).toEqual([8, '']);
   });
@@ -213,7 +188,7 @@ describe('the monitor', () => {
   test('releases its own record under the lock once the peer is in sync', () => {
     const node = primary()
       .set({ cluster: recordFor('n1') })
-      .before('cibadmin --delete *', whileLocked);
+      .before('systole-copies release *', whileLocked);
     expect([node.run('monitor').code, node.cluster.holder]).toEqual([8, '']);
   });
 
@@ -227,7 +202,7 @@ describe('the monitor', () => {
   test('does not remove a claim that is newer than its release', () => {
     const node = primary()
       .set({ cluster: recordFor('n1') })
-      .before('cibadmin --delete *', { cluster: recordFor('n1', 'later') });
+      .before('systole-copies release *', { cluster: recordFor('n1', 'later') });
     node.run('monitor');
     expect(node.cluster).toMatchObject(recordFor('n1', 'later'));
   });
@@ -269,7 +244,7 @@ test('the monitor does not resume writes if the peer is recorded before it has t
 test('a record that cannot be read is not taken for a missing one', () => {
   const node = secondary()
     .set({ cluster: recordFor('n2') })
-    .fail('cibadmin --query *');
+    .fail('systole-copies sole-copy *');
   expect(node.run('promote').reason).toContain('cannot read the record');
   expect(node.drbd.role).toBe('Secondary');
 });
@@ -278,7 +253,7 @@ describe('a secondary that stops gracefully', () => {
   const besidePrimary = (): Machine => secondary().set({ drbd: { peerRole: 'Primary' } });
 
   test('records the primary, with its own position as the witness', () => {
-    const node = besidePrimary().before('cibadmin --create *', whileLocked);
+    const node = besidePrimary().before('systole-copies claim *', whileLocked);
     expect([node.run('stop').code, node.disk().state]).toEqual([0, 'Outdated']);
     expect(node.cluster).toMatchObject({ holder: 'n2', witness: '201' });
   });
@@ -321,10 +296,10 @@ describe('a promotion after an expired lease', () => {
   });
 });
 
-test('the record notes when the copies were last in sync, and later claims keep that time', () => {
-  const node = primary().set({ drbd: { ...disconnected, suspended: 'fencing' } });
-  node.handler('fence-peer');
-  expect(node.cluster.ruleId).toMatch(/-since-\d{10}$/u);
-  node.set({ cluster: recordFor('n1', 'earlier-since-77') }).handler('before-resync-source');
-  expect(node.cluster.ruleId).toMatch(/record-\d{8}-since-77$/u);
+test.for(['', 'n2 id', 'n2 id unknown -'])('the answer "%s" is not taken for a record', (answer) => {
+  const node = secondary().before('systole-copies *', { shell: `echo '${answer}'; exit 0` });
+  expect([node.run('promote').reason, node.drbd.role]).toEqual([
+    expect.stringContaining('cannot read the record'),
+    'Secondary',
+  ]);
 });

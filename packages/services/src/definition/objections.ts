@@ -1,7 +1,7 @@
 /** What speaks against a new or changed service, from the surveys of its nodes and from the configuration. */
 import { slowStop, stopLimit, stopLimitNote } from '@systole/admission/lint/stop-limit';
 import type { FencingMeans, StatusReport } from '@systole/api';
-import { clusterOption, type Configuration, soleCopyOf } from '@systole/cib';
+import { clusterOption, type Configuration } from '@systole/cib';
 import { formatDiagnostic } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '../parts.ts';
@@ -64,8 +64,8 @@ export function objectionsTo(
   if (clusterOption(before, 'maintenance-mode'))
     throw refused('the cluster is in maintenance mode, and starts nothing; run: systole maintenance off');
   const { volume } = serviceNamed(after, name);
-  // A new volume is recorded as being on the node that has the data.
-  const source = request.storage && volume && soleCopyOf(after, volume);
+  // The first copy of a new volume is on the node that has the data.
+  const source = request.storage && volume?.copies[0]?.node;
   const holders = source === undefined ? (existing?.activeNodes ?? []) : [source];
   const expected = allowingReplicatedFiles(surveys, volume?.directories ?? [], holders);
   const found = preflight(definition, expected, existing?.activeNodes);

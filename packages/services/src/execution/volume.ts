@@ -46,7 +46,7 @@ function* store(
 function* takesEffect(volume: Volume, settings: readonly Setting[]): Execution<boolean> {
   for (let deadline: number | undefined; ; yield* call('sleep', pollMs)) {
     const { cib, status, present, now } = yield* observe();
-    const copies = copyStates(cib.configuration, volume, status);
+    const copies = copyStates(cib, volume, status);
     const { nodeByName } = stateOf(cib, present);
     const isInEffect = copies.every(({ node }) => {
       const reported = nodeByName.get(node)?.attributes.get(`volume-protection-${volume.primitive}`)?.split(' ') ?? [];

@@ -63,7 +63,7 @@ export function* planAdd(planner: Planner, requested: ServiceRequest): Planning<
   const defining = withNewService(cib.configuration, request, surveys.programs);
   const configuration = withPostponedChecks(planner, defining, name, surveys);
   const text = addedText(cib.configuration, configuration);
-  const final = plan === undefined ? configuration : withVolume(configuration, plan.volume, plan.source.node);
+  const final = plan === undefined ? configuration : withVolume(configuration, plan.volume);
   yield* checkService(planner, request, surveys, { ...cib, configuration: final });
 
   const outside = everywhere.programs.flatMap(({ program, nodes }) =>

@@ -27,7 +27,7 @@ export function needSameProtection(name: string, volume: Volume, wanted: VolumeP
 function* needProtectable(planner: Planner, name: string, volume: Volume, added: VolumeProtection): Planning {
   if (added.strict !== true && added.encrypt !== true) return;
   const nodes = volume.copies.map(({ node }) => node);
-  const obstacle = verificationObstacle(copyStates(planner.cib.configuration, volume, planner.status));
+  const obstacle = verificationObstacle(copyStates(planner.cib, volume, planner.status));
   if (obstacle !== undefined) throw refused(`cannot change the volume of ${name}: ${obstacle}; see: systole status`);
   const found = yield* surveyStorage(planner, name, { directories: [], disks: [] }, nodes);
   const pair = found.filter(({ node }) => nodes.includes(node));

@@ -23,7 +23,7 @@ export function* planRelease(planner: Planner, service: ServiceParts): Planning<
   if (service.volume === undefined) return undefined;
   const [{ configuration }, { status }] = [planner.cib, planner];
   const volume = yield* withCurrentNames(planner, service.volume);
-  const copies = copyStates(configuration, volume, status);
+  const copies = copyStates(planner.cib, volume, status);
   const options = { suffix: newSuffix(planner), isForced: planner.isForced };
   const release = releaseOf(configuration, { ...service, volume }, copies, options);
   for (const { node, isOnline } of copies) if (!isOnline) warnOfMountPoints(planner, node);

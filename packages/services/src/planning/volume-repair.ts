@@ -20,7 +20,7 @@ export function* planReplace(planner: Planner, command: ReplaceCommand): Plannin
   const { cib, status, present } = planner;
   const { name, from, to } = command;
   const device = readDevice(command.device);
-  const replaced = replacedCopy(cib.configuration, status, { name, from, to, device });
+  const replaced = replacedCopy(cib, status, { name, from, to, device });
   const { volume, definition, old, keeper, isInService } = replaced;
   const question = { directories: volume.directories, disks: [device] };
   const found = yield* surveyStorage(planner, name, question, [to, keeper.node]);

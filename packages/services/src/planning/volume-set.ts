@@ -66,7 +66,7 @@ export function* planNewVolume(
     throw refused(`${name} is unmanaged, blocked or in maintenance; see systole status`);
   const activeNodes = [...new Set(rows.flatMap(({ nodes }) => nodes))];
   const plan = yield* planVolume(planner, request, storage, surveys, activeNodes);
-  const after = { ...cib, configuration: withVolume(configuration, plan.volume, plan.source.node) };
+  const after = { ...cib, configuration: withVolume(configuration, plan.volume) };
   yield* checkService(planner, { ...request, storage }, onDataNodes(surveys, plan.volume), after, { activeNodes });
   const isStarted = !rows.every(({ flags }) => flags.includes('disabled'));
   return {

@@ -41,7 +41,7 @@ import type { RollPlan } from './restart-plan.ts';
 import { restored } from './restoring.ts';
 import { preparingRoll, rolling, rollingBack, withoutRollRequest } from './roll.ts';
 import { unlessStopped } from './unless-stopped.ts';
-import { confirmingNewest, guardingUnits, releasing, type VolumeRelease } from './volume-tasks.ts';
+import { confirmingNewest, endingRecord, guardingUnits, releasing, type VolumeRelease } from './volume-tasks.ts';
 
 export interface ServiceAddition extends Startup {
   /** Creates the resources. */
@@ -246,11 +246,11 @@ export function removalSteps({ name, stop, ids, timeoutMs, volume }: ServiceRemo
       return { cause: `${blocked.id} could not be stopped on ${blocked.nodes.join(', ')}; see systole status` };
     return areStopped(round, ids) ? done : undefined;
   };
+  const deletion = { text: `deleting ${name}`, edit: editing((draft) => removeService(draft, ids)) };
   return [
     reversible(text, stop),
     { text, decide, timeoutMs },
     ...(volume === undefined ? [] : [confirmingNewest(volume)]),
-    { text: `deleting ${name}`, edit: editing((draft) => removeService(draft, ids)) },
-    ...(volume === undefined ? [] : releasing(volume)),
+    ...(volume === undefined ? [deletion] : [endingRecord(volume.volume, deletion), ...releasing(volume)]),
   ];
 }

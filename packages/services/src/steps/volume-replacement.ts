@@ -41,7 +41,7 @@ export function replacementSteps(replacement: CopyReplacement): readonly Service
   const unpin = lifting(pin.id);
   const replace: ServiceAction['decide'] = (round) => {
     const { cib, state } = round;
-    const sole = soleCopyOf(cib.configuration, volume) ?? keeper;
+    const sole = soleCopyOf(cib, volume)?.node ?? keeper;
     if (sole !== keeper)
       return { cause: `the copy on ${keeper} has become outdated, and only ${sole} has the current data` };
     if (state.nodeByName.get(keeper)?.isOnline !== true) return { cause: `${keeper} has gone offline` };

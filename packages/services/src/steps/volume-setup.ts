@@ -3,7 +3,16 @@
  * step, the volume can be promoted only on the source node unless it or its disk fails, so a rollback knows where the accepted writes are.
  */
 import type { Ownership } from '@systole/api';
-import { type Change, copyContents, soleCopyOf, type Volume, type VolumeCopy } from '@systole/cib';
+import {
+  type Change,
+  type Cib,
+  copyContents,
+  declaredSoleCopy,
+  soleCopyOf,
+  type Volume,
+  type VolumeCopy,
+  withSoleCopy,
+} from '@systole/cib';
 import { sh } from '@systole/kernel';
 import type { Draft } from '@systole/language/draft/draft';
 import { moveResource } from '@systole/language/edits/placement';
@@ -36,6 +45,7 @@ import { changeSteps, checkingChange, removeService, type ServiceChange } from '
 import {
   confirmingNewest,
   ending,
+  endingRecord,
   exporting,
   importing,
   initializing,
@@ -86,6 +96,9 @@ export const awaitingReplication = ({ primitive, port }: Volume, node: string, s
 
 type Copies = Pick<VolumeSetup, 'volume' | 'source' | 'peer' | 'pin'>;
 
+export const withFirstSoleCopy = (cib: Cib, { volume, source }: Pick<Copies, 'volume' | 'source'>): Cib =>
+  withSoleCopy(cib, volume, declaredSoleCopy(source.node, 'created'));
+
 /** Whether only the peer has a usable copy. It may be outdated, in which case the record keeps it from being promoted. */
 function hasLostSource({ volume, source, peer }: Copies, { cib, state }: ServiceRound): boolean {
   const [own, other] = [source, peer].map(
@@ -93,7 +106,7 @@ function hasLostSource({ volume, source, peer }: Copies, { cib, state }: Service
       observedRows(state).find(({ id, nodes }) => id === volume.primitive && nodes.includes(node))?.replication,
   );
   const hasFailed = copyContents(own) === 'nothing' && other !== undefined && copyContents(other) === 'all';
-  return hasFailed || soleCopyOf(cib.configuration, volume) === peer.node;
+  return hasFailed || soleCopyOf(cib, volume)?.node === peer.node;
 }
 
 /** Lets the service move to the peer as soon as the source is lost, and then continues with the action. */
@@ -115,7 +128,7 @@ export function needingSource(copies: Copies): ServiceAction {
   const promote = sh`systole service promote ${volume.name} ${peer.node}`;
   // A rollback would also erase an outdated copy, which may be the only one left.
   const causeIn = ({ cib }: ServiceRound): string =>
-    soleCopyOf(cib.configuration, volume) === source.node
+    soleCopyOf(cib, volume)?.node === source.node
       ? `the disk on ${source.node} has failed, and the copy on ${peer.node} may lack the latest writes, so ${volume.name} keeps its volume. ${ending}. If the service then stays stopped and that disk is lost permanently, accept the loss with: ${promote}`
       : `the copy on ${source.node} is outdated or its disk has failed, so ${volume.name} keeps its volume, and its current data is on ${peer.node}. ${ending}. If the disk has failed, then run: ${replace} DEVICE`;
   return failingOver(copies, {
@@ -181,7 +194,9 @@ export function setupSteps(setup: VolumeSetup): readonly ServiceStep[] {
     }
   };
   const resources = [name, volume.clone];
-  const removal = stopAndRemove({ resources, primitives, remove, stopTimeoutMs: timeoutMs });
+  const removal = stopAndRemove({ resources, primitives, remove, stopTimeoutMs: timeoutMs }).map((action) =>
+    endingRecord(volume, action),
+  );
   const explain = readingLog(name);
   const isStarted = existing?.isStarted ?? true;
   const start = { text: `starting ${name}`, edit: editing((draft) => setRole(draft, [name], 'Started')) };
@@ -203,7 +218,7 @@ export function setupSteps(setup: VolumeSetup): readonly ServiceStep[] {
     {
       text: `starting ${name}`,
       isAnnounced: true,
-      edit: applying(change),
+      edit: (cib) => withFirstSoleCopy(applying(change)(cib), setup),
       ban: { id: pin, node: source.node },
       undo: [
         needingSource(setup),

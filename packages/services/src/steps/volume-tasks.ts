@@ -1,6 +1,13 @@
 /** The steps that work on the disks and directories of a replicated volume's nodes. */
 import type { Ownership } from '@systole/api';
-import { soleCopyOf, type VolumeCopy, volumeParameters, type VolumeSettings } from '@systole/cib';
+import {
+  soleCopyOf,
+  type VolumeCopy,
+  volumeParameters,
+  type VolumeSettings,
+  volumesOf,
+  withSoleCopy,
+} from '@systole/cib';
 import { type ClusterState, observedRows } from '@systole/pe';
 import { type Action, announced, done } from '@systole/procedures/driven-steps';
 import type { DataDirectories, GuardedUnits, LocalCopy } from '@systole/procedures/task';
@@ -95,11 +102,24 @@ export const exporting = (files: VolumeFiles, copy: VolumeCopy, isOptional: bool
 export const confirmingNewest = ({ volume, newest }: Pick<VolumeRelease, 'volume' | 'newest'>): ServiceAction => ({
   text: `checking the copies of ${volume.name}`,
   decide: ({ cib }) => {
-    const sole = soleCopyOf(cib.configuration, volume);
+    const sole = soleCopyOf(cib, volume)?.node;
     if (newest === undefined || sole === undefined || sole === newest.node) return done;
     return { cause: `the copy on ${newest.node} has become outdated, and only ${sole} has the current data` };
   },
 });
+
+/** The edit that deletes a volume also empties its record, because a restored volume of the same name may have other disks. */
+export function endingRecord(volume: VolumeSettings, action: Action): Action {
+  if (!('edit' in action)) return action;
+  return {
+    ...action,
+    edit: (before) => {
+      const cib = action.edit(before);
+      const isKept = volumesOf(cib.configuration).some(({ name }) => name === volume.name);
+      return isKept || soleCopyOf(cib, volume) === undefined ? cib : withSoleCopy(cib, volume, undefined);
+    },
+  };
+}
 
 /** For a volume that has been deleted. Its disks keep their data. */
 export function releasing(release: VolumeRelease): readonly ServiceStep[] {

@@ -1,7 +1,7 @@
 /** Judges the state of a volume's two copies: which may be replaced, promoted by force, or read after the service is removed. */
 import type { StatusReport } from '@systole/api';
 import {
-  type Configuration,
+  type Cib,
   copyContents,
   type Replication,
   resourceIdOf,
@@ -23,7 +23,7 @@ export interface CopyState extends VolumeCopy {
 }
 
 export const copyStates = (
-  configuration: Configuration,
+  cib: Cib,
   volume: Volume,
   status: Pick<StatusReport, 'nodes' | 'resources'>,
 ): readonly CopyState[] =>
@@ -38,7 +38,7 @@ export const copyStates = (
       isOnline,
       isUnclean: node?.unclean === true,
       isPrimary: isOnline && row?.role === 'Promoted',
-      isSole: soleCopyOf(configuration, volume) === copy.node,
+      isSole: soleCopyOf(cib, volume)?.node === copy.node,
       replication: row?.replication,
     };
   });

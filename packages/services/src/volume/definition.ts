@@ -3,8 +3,6 @@ import {
   type Configuration,
   withPurpose,
   resourcesWithin,
-  soleCopyId,
-  soleCopyRecord,
   type Volume,
   volumeParameters,
   volumeNodesOf,
@@ -58,12 +56,8 @@ export function withCopies(configuration: Configuration, volume: Volume): Config
   return withParameters({ ...added, constraints }, volume);
 }
 
-export function recordSoleCopy(draft: Draft, volume: Volume, node: string, cause: 'created' | 'forced'): void {
-  draft.update({ kind: 'constraint', id: soleCopyId(volume.name), value: soleCopyRecord(volume, node, cause) });
-}
-
-/** Adds the volume to the service of the same name. Only `source` has data. */
-export function withVolume(configuration: Configuration, volume: Volume, source: string): Configuration {
+/** Adds the volume to the service of the same name. */
+export function withVolume(configuration: Configuration, volume: Volume): Configuration {
   const { name, clone, primitive } = volume;
   const [colocation, order] = [`${name}-with-data`, `${name}-after-data`];
   const known = new Draft(configuration);
@@ -76,7 +70,6 @@ export function withVolume(configuration: Configuration, volume: Volume, source:
     `order ${order} Mandatory: ${clone}:promote ${name}:start`,
   ];
   const added = edited(withCopies(fitted(configuration, name, statements.join('\n')), volume), (draft) => {
-    recordSoleCopy(draft, volume, source, 'created');
     for (const { id } of configuration.resources.filter((one) => one.id === name).flatMap(resourcesWithin))
       for (const meta of ['data-storage', 'data-node', 'data-mounts']) assign(draft, id, 'meta', meta, undefined);
   });

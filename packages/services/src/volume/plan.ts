@@ -16,7 +16,7 @@ import type { Surveys } from '../definition/preflight.ts';
 import { serviceNamed } from '../parts.ts';
 import { endpointsOf } from '../steps/reachability.ts';
 import type { OutsideCopies } from '../steps/copies-outside.ts';
-import type { VolumeSetup } from '../steps/volume-setup.ts';
+import { type VolumeSetup, withFirstSoleCopy } from '../steps/volume-setup.ts';
 import { pinId, withPin, withVolume } from './definition.ts';
 
 export interface VolumePlan {
@@ -71,7 +71,7 @@ export function setupOf(
   existing?: VolumeSetup['existing'],
 ): VolumeSetup {
   const { name, clone, primitive } = volume;
-  const after = withPin(withVolume(configuration, volume, source.node), volume, source.node);
+  const after = withPin(withVolume(configuration, volume), volume, source.node);
   const startup = startupOf(after, name);
   const isDataNode = (node: string): boolean => node === source.node || node === peer.node;
   return {
@@ -81,7 +81,8 @@ export function setupOf(
     suffix,
     units,
     parents,
-    change: diff(cib, { ...cib, configuration: after }),
+    // Only for feature set 16, whose daemons do not write the record in their step.
+    change: diff(cib, withFirstSoleCopy({ ...cib, configuration: after }, { volume, source })),
     pin: pinId(volume),
     created: existing === undefined ? serviceNamed(after, name).ids : [clone, primitive],
     startup: { ...startup, primitives: [primitive, ...startup.primitives] },

@@ -1,6 +1,6 @@
 /** Plans `service replace-disk` and `replace-node`, which replace one copy of a volume with an empty disk. */
 import type { StatusReport } from '@systole/api';
-import { type Cib, type Configuration, diff, type Volume } from '@systole/cib';
+import { type Cib, diff, type Volume } from '@systole/cib';
 import { refused } from '@systole/procedures/run';
 import { byText } from '../by-text.ts';
 import { startupOf } from '../definition/change-plan.ts';
@@ -53,14 +53,14 @@ export interface ReplacementFacts extends ReplacedCopy {
 
 /** @throws SystoleError `refused` if the copy must not be given up. */
 export function replacedCopy(
-  configuration: Configuration,
+  cib: Cib,
   status: Pick<StatusReport, 'nodes' | 'resources'>,
   request: Replacement,
 ): ReplacedCopy {
-  const { name, from, to } = request;
+  const [{ configuration }, { name, from, to }] = [cib, request];
   const service = serviceNamed(configuration, name);
   const volume = needVolume(service);
-  const [old, keeper] = pairOf(name, copyStates(configuration, volume, status), from);
+  const [old, keeper] = pairOf(name, copyStates(cib, volume, status), from);
   if (to === keeper.node) throw refused(`${to} already has the other copy`);
   if (!status.nodes.some((one) => one.name === to && one.kind === 'member'))
     throw refused(`${to} is not a member of the cluster; see: systole cluster add --help`);

@@ -70,7 +70,7 @@ const volume: Volume = {
 
 const shopLine = 'shop --unit shop --ip 10.0.0.100 --check http://localhost/ --stateless --needs wiki';
 const plain = create('wiki --unit wiki', create('backup --unit backup'));
-const all = create(shopLine, withVolume(plain, volume, 'n1'));
+const all = create(shopLine, withVolume(plain, volume));
 const expected = { backup: 'backup', wiki: 'wiki wiki-data', shop: 'shop shop-ip' };
 
 describe('the marks of a service', () => {
@@ -88,7 +88,6 @@ describe('the marks of a service', () => {
       'wiki-with-data': 'volume',
       'wiki-after-data': 'volume',
       'wiki-data-nodes': 'volume-nodes',
-      'drbd-fence-by-systole-wiki.record': 'forced-copy',
       'shop-ip-with-shop': 'address',
       'shop-after-wiki': 'needs',
     });
@@ -263,7 +262,7 @@ describe('a service of an earlier release', () => {
 
   test('stays stopped while it is marked and given a volume', () => {
     const cib = { ...emptyCib, configuration: unmarked(plain) };
-    const addition = diff(cib, { ...cib, configuration: withVolume(cib.configuration, volume, 'n1') });
+    const addition = diff(cib, { ...cib, configuration: withVolume(cib.configuration, volume) });
     const stopped = edited(cib.configuration, (draft) => setRole(draft, ['wiki'], 'Stopped'));
     const applied = applyChange({ ...cib, configuration: stopped }, addition);
     expect(applied.ok ? printConfiguration(applied.value.configuration) : applied.error).toContain(

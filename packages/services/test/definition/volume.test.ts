@@ -1,9 +1,17 @@
 /** The checks and definitions of replicated volumes. `test/netns/replicated-data.test.ts` runs the commands on real disks. */
 import type { DirectoryFacts, StatusReport, StorageSurvey } from '@systole/api';
-import { applyChange, diff, emptyCib, soleCopyOf, type Volume, volumesOf } from '@systole/cib';
+import {
+  applyChange,
+  declaredSoleCopy,
+  diff,
+  emptyCib,
+  soleCopyOf,
+  type Volume,
+  volumesOf,
+  withSoleCopy,
+} from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { directoriesOf } from '../../src/planning/volume-request.ts';
-import { edited } from '../../src/definition/draft-edits.ts';
 import type { StorageRequest } from '../../src/definition/request.ts';
 import { definitionOf } from '../../src/definition/stored.ts';
 import { serviceNamed } from '../../src/parts.ts';
@@ -23,7 +31,7 @@ import {
   replacementObstacle,
   verificationObstacle,
 } from '../../src/volume/copies.ts';
-import { recordSoleCopy, withCopies, withPin, withVolume } from '../../src/volume/definition.ts';
+import { withCopies, withPin, withVolume } from '../../src/volume/definition.ts';
 import { planReplacement, replacedCopy, replacementObjections } from '../../src/volume/replacement.ts';
 import { chooseSetup, planSetup, type SetupFacts, setupObjections } from '../../src/volume/setup-choice.ts';
 import { added, node as surveyOf, service, surveyed } from './support.ts';
@@ -174,20 +182,24 @@ describe('the checks', () => {
   });
 });
 
+const created = withSoleCopy(
+  { ...emptyCib, configuration: withVolume(added(service('wiki --unit wiki')).configuration, volume) },
+  volume,
+  declaredSoleCopy('n1', 'created'),
+);
+
 test('a volume belongs to its service, and keeps its record when a copy is replaced', () => {
-  const created = withVolume(added(service('wiki --unit wiki')).configuration, volume, 'n1');
-  expect(serviceNamed(created, 'wiki').volume).toEqual(volume);
-  const moved = withCopies(created, { ...volume, copies: [copyOn('n1'), copyOn('n3')] });
-  expect(soleCopyOf(moved, volume)).toBe('n1');
+  expect(serviceNamed(created.configuration, 'wiki').volume).toEqual(volume);
+  const moved = withCopies(created.configuration, { ...volume, copies: [copyOn('n1'), copyOn('n3')] });
+  expect(soleCopyOf({ ...created, configuration: moved }, volume)?.node).toBe('n1');
   expect(JSON.stringify(moved)).not.toContain('n2');
 });
 
 test("a replacement applies after its own pin, and after the agent has changed the volume's record", () => {
-  const base = added(service('wiki --unit wiki'));
-  const cib = { ...emptyCib, configuration: withVolume(base.configuration, volume, 'n1') };
+  const cib = created;
   const replaced = { ...volume, copies: [copyOn('n1'), copyOn('n3')] };
   const change = diff(cib, { ...cib, configuration: withCopies(cib.configuration, replaced) });
-  const claimed = edited(cib.configuration, (draft) => recordSoleCopy(draft, volume, 'n1', 'forced'));
+  const claimed = withSoleCopy(cib, volume, declaredSoleCopy('n1', 'forced')).configuration;
   const applied = applyChange({ ...cib, configuration: withPin(claimed, volume, 'n1') }, change);
   expect(applied.ok && volumesOf(applied.value.configuration)).toEqual([replaced]);
 });
@@ -326,14 +338,14 @@ describe('the plan for a new volume', () => {
 });
 
 describe('the replacement of a copy', () => {
-  const configuration = withVolume(added(service('wiki --unit wiki')).configuration, volume, 'n1');
+  const { configuration } = created;
   const status = (state = 'online') =>
     ({
       nodes: ['n1', 'n2', 'n3'].map((name) => ({ name, kind: 'member', state: name === 'n1' ? state : 'online' })),
       resources: [{ id: 'wiki-volume', role: 'Promoted', nodes: ['n1'] }],
     }) as unknown as StatusReport;
   const replaced = (from: string, to: string, state?: string) =>
-    replacedCopy(configuration, status(state), { name: 'wiki', from, to, device: '/dev/vdb' });
+    replacedCopy(created, status(state), { name: 'wiki', from, to, device: '/dev/vdb' });
 
   test('never gives up the only current copy', () => {
     expect(() => replaced('n1', 'n3')).toThrow('the copy on n2 is not known to be current');

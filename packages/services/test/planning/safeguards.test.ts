@@ -43,7 +43,12 @@ test('a change reports where the service runs only if it is running', () => {
 });
 
 test('a deploy claims that an interrupted --once has been checked only if the operator says so', () => {
-  const command = { verb: 'deploy', name: 'shop', release: { run: 'install' }, commandLine: 'deploy' } as const;
+  const command = {
+    verb: 'deploy',
+    name: 'shop',
+    release: { run: 'install', undo: 'revert' },
+    commandLine: 'deploy',
+  } as const;
   expect(planOf(shop, command).work).not.toHaveProperty('rollout.isOnceChecked');
   expect(planOf(shop, { ...command, isOnceChecked: true }).work).toHaveProperty('rollout.isOnceChecked', true);
 });
@@ -65,6 +70,7 @@ test("--force accepts a risk to a volume's data, but not a problem", () => {
     needNoProblems({ isForced, remark: (text) => void remarks.push(text) } as Planner, 'add it', problems, ['no room']);
   expect(check(false, [])).toThrow('no room');
   expect(check(true, ['no disk'])).toThrow('no disk');
+  needNoProblems({ isForced: false } as Planner, 'add it', [], []);
   check(true, [])();
   expect(remarks).toEqual(['warning: no room']);
 });

@@ -1,7 +1,17 @@
 /** The steps that move a service's data to a volume and back. `test/simulation/volumes.test.ts` runs them through faults. */
-import { diff } from '@systole/cib';
+import {
+  type Cib,
+  declaredSoleCopy,
+  diff,
+  isSoleCopyId,
+  soleCopyOf,
+  withCopiesInStatus,
+  withSoleCopy,
+} from '@systole/cib';
 import { expect, test } from 'vitest';
 import { edited } from '../../../status/test/resilience-support.ts';
+import type { ServiceStep } from '../../src/steps/memory.ts';
+import { removalSteps } from '../../src/steps/steps.ts';
 import { awaitingReplication, needingSource, setupSteps, type VolumeSetup } from '../../src/steps/volume-setup.ts';
 import { confirmingNewest, releasing } from '../../src/steps/volume-tasks.ts';
 import {
@@ -41,6 +51,32 @@ test('the peer is prepared before the service stops, and the data is copied afte
     'volume-set-aside on n2',
   ]);
   expect(tasksOf(steps.slice(stop))).toEqual(['volume-set-aside on n1', 'volume-import on n1']);
+});
+
+const afterEdit = (steps: readonly ServiceStep[], text: string, cib: Cib): Cib => {
+  const step = steps.find((one) => 'edit' in one && one.text.startsWith(text));
+  return step !== undefined && 'edit' in step ? step.edit(cib) : expect.unreachable();
+};
+
+test('the source is recorded in the status, even if the change was planned before the records moved there', () => {
+  const change = diff(promoted, withSoleCopy(promoted, volume, declaredSoleCopy('n1', 'created')));
+  const cib = afterEdit(stepsWith({ change }), 'starting', withCopiesInStatus(promoted));
+  expect(soleCopyOf(cib, volume)).toEqual({ node: 'n1', claim: 'created', isForced: true });
+  expect(cib.configuration.constraints.filter(({ id }) => isSoleCopyId(id))).toEqual([]);
+});
+
+test('the record ends with its volume, in a rollback and in a removal, and not before', () => {
+  const cib = recording(promoted, 'n1');
+  const removal = removalSteps({
+    name: 'wiki',
+    stop: diff(cib, cib),
+    ids: ['wiki', volume.clone, volume.primitive],
+    timeoutMs: 1,
+    volume: { ...files, nodes: [] },
+  });
+  expect(soleCopyOf(afterEdit(undoOf(stepsWith()), 'stopping', cib), volume)?.node).toBe('n1');
+  for (const steps of [undoOf(stepsWith()), removal])
+    expect(soleCopyOf(afterEdit(steps, 'deleting', cib), volume)).toBeUndefined();
 });
 
 test('a rollback must export the data before it erases a disk', () => {

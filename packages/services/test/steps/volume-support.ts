@@ -1,5 +1,13 @@
 /** A cluster with a replicated volume whose primary is on n2, and a way to ask a step for its decision. */
-import { type Cib, soleCopyRecord, type Volume, type VolumeCopy, volumesOf } from '@systole/cib';
+import {
+  type Cib,
+  declaredSoleCopy,
+  type Volume,
+  type VolumeCopy,
+  volumesOf,
+  withCopiesInStatus,
+  withSoleCopy,
+} from '@systole/cib';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { newProcedure } from '@systole/procedures/driven-record';
@@ -21,13 +29,8 @@ export const startup = { name: 'wiki', primitives: ['wiki'], stableMs: 0, timeou
 export const reporting = (cib: Cib, node: string, report: string): Cib =>
   withAttributeUpdate(cib, { node, values: { 'replication-wiki-volume': report } });
 
-export const recording = (cib: Cib, node: string): Cib => ({
-  ...cib,
-  configuration: {
-    ...cib.configuration,
-    constraints: [...cib.configuration.constraints, soleCopyRecord(volume, node, 'created')],
-  },
-});
+export const recording = (cib: Cib, node: string): Cib =>
+  withSoleCopy(withCopiesInStatus(cib), volume, declaredSoleCopy(node, 'created'));
 
 /** By default, the cluster has long been idle. */
 export function decisionOf(step: ServiceStep | undefined, cib: Cib, more: Partial<ServiceRound> = {}) {

@@ -2,11 +2,14 @@
 import {
   type Alert,
   type Configuration,
+  declaredSoleCopy,
   defaultGraceMs,
   emptyConfiguration,
   nodeFacts,
   type Primitive,
   type Resource,
+  soleCopyConstraint,
+  volumesOf,
   withDefaultSelfHealing,
 } from '@systole/cib';
 import { withVolume } from '@systole/services/volume/definition';
@@ -353,10 +356,13 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
     const added = one.service === undefined ? all : withService(all, settings, one);
     const hasVolume = settings.volume === 'replicated' && one.id === firstVolume.name;
     const volume = { ...firstVolume, ...(settings.strictVolume === true && { strict: true }) };
-    return hasVolume ? withVolume(added, volume, machineName(1)) : added;
+    return hasVolume ? withVolume(added, volume) : added;
   }, withDefaultSelfHealing(configuration));
   const manual = created.flatMap((one) => [...preferenceOf(one), ...tieOf(one)]);
-  return { ...complete, constraints: [...complete.constraints, ...manual] };
+  // A new cluster has its records in the configuration, until it has converted them.
+  const source = declaredSoleCopy(machineName(1), 'created');
+  const records = volumesOf(complete).map(({ name, clone }) => soleCopyConstraint(name, clone, source));
+  return { ...complete, constraints: [...complete.constraints, ...records, ...manual] };
 }
 
 /** The value of `health-check` for a service with this warm-up time, which `world/health-checks.ts` reads. */

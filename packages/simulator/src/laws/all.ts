@@ -1,4 +1,7 @@
 /** Selects the safety laws that apply to a run. */
+import { volumeRecordKey } from '@systole/cib';
+import { databaseIds } from '../plan/databases.ts';
+import { volumeIds } from '../plan/volumes.ts';
 import { type ClusterSettings, hasDevice, hasOutsideMachines } from '../plan/settings.ts';
 import { mistakesAreContained } from './configuration/s27-mistakes.ts';
 import { refusedIsAbsent } from './configuration/s30-refused.ts';
@@ -161,8 +164,10 @@ const lawsFor = (settings: ClusterSettings, engine: Engine): readonly Law[] => [
   ...(hasOutsideMachines(settings)
     ? [acceptsNewestTerm(), stopsWhenOrdered(), sparesReachable(), staysOnItsNode()]
     : []),
-  ...(settings.volume === undefined ? [] : volumeLaws(settings.strictVolume === true)),
-  ...(settings.database === undefined ? [] : [boundedLoss(settings.database), recordsDescend()]),
+  ...(settings.volume === undefined
+    ? []
+    : [...volumeLaws(settings.strictVolume === true), recordsDescend(volumeRecordKey(volumeIds.name))]),
+  ...(settings.database === undefined ? [] : [boundedLoss(settings.database), recordsDescend(databaseIds.primitive)]),
   ...(settings.job === undefined ? [] : [jobsRunOnce(settings.job)]),
   ...(settings.locks === true ? [locksAreShared()] : []),
 ];

@@ -103,9 +103,12 @@ export type WorldEvent =
   | {
       readonly type: 'copiesReplaced';
       readonly machine: number;
+      readonly resource: string;
       readonly expected: string;
       readonly record: string;
       readonly isBinding: boolean;
+      /** `expected` is the record with which a command has created a volume. */
+      readonly isFirst: boolean;
     }
   /** A database has acknowledged a write, after none for this long. */
   | { readonly type: 'writesResumed'; readonly machine: number; readonly pausedMs: number }

@@ -259,7 +259,7 @@ export class World {
         start: settings.volume,
         server: serverOf(settings.resources, volumeIds.name),
         rules: volumeRules,
-        isQuorumExclusive: settings.quorum !== 'twoNode' && settings.noQuorumPolicy !== 'ignore',
+        isTwoNodeMode: settings.quorum === 'twoNode',
         events,
         services,
         daemons,

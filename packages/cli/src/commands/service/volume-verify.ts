@@ -34,7 +34,7 @@ const reportedStepPercent = 10;
 const readState = async (context: Context): Promise<ClusterState> => stateOf(await context.client.cib(), present());
 
 async function readCopies(context: Context, { cib }: ClusterState, volume: Volume): Promise<readonly CopyState[]> {
-  return copyStates(cib.configuration, volume, await context.client.status());
+  return copyStates(cib, volume, await context.client.status());
 }
 
 const attributeOf = ({ nodeByName }: ClusterState, node: string, name: string): string | undefined =>

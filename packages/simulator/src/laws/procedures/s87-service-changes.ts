@@ -6,8 +6,7 @@ import {
   pendingOperations,
   proceduresIn,
   resourceIdOf,
-  soleCopyId,
-  volumesOf,
+  isSoleCopyId,
   withoutOperations,
 } from '@systole/cib';
 import type { Progress } from '@systole/procedures/driven-record';
@@ -25,10 +24,9 @@ type Unit = Extract<WorldEvent, { type: 'unit' }>;
  */
 export function definitionOf({ configuration }: Cib, isIncluded: (id: string) => boolean): string {
   const { resources, constraints } = withoutOperations(configuration, pendingOperations(configuration));
-  const records = new Set(volumesOf(configuration).map(({ name }) => soleCopyId(name)));
   return JSON.stringify([
     resources.filter(({ id }) => isIncluded(id)),
-    constraints.filter((one) => !records.has(one.id) && isIncluded(dependentOf(one))),
+    constraints.filter((one) => !isSoleCopyId(one.id) && isIncluded(dependentOf(one))),
   ]);
 }
 

@@ -1,7 +1,8 @@
 /** S141: an acknowledged record of current copies is never lost or reverted, so each one descends from the one before. */
 import type { Law } from '../shared/law.ts';
 
-export function recordsDescend(): Law {
+/** @param key That of a database's or a volume's record. */
+export function recordsDescend(key: string): Law {
   /** Each record, with those that were sent to replace it. Any of them may have taken effect. */
   const successors = new Map<string, Set<string>>();
   let acknowledged: string | undefined;
@@ -16,9 +17,11 @@ export function recordsDescend(): Law {
     id: 'S141',
     statement: 'an acknowledged record of current copies is replaced only by a writer that has seen it, or a later one',
     see: (event, world) => {
-      if (event.type !== 'copiesReplaced') return undefined;
-      const { expected, record, isBinding } = event;
+      if (event.type !== 'copiesReplaced' || event.resource !== key) return undefined;
+      const { expected, record, isBinding, isFirst } = event;
       successors.getOrInsert(expected, new Set()).add(record);
+      // A volume may have had a predecessor of the same name, which was removed with its record.
+      if (isFirst) acknowledged = undefined;
       if (!isBinding) return undefined;
       if (acknowledged === undefined || leadsTo(acknowledged, expected)) acknowledged = record;
       // The acknowledgements of two writers can arrive in either order.

@@ -1,5 +1,5 @@
 /** The replication core's cluster, through a simulated daemon. A write is as slow and as uncertain as the cluster makes it. */
-import { type Cib, type CopyRecord, copyRecordOf, replicationAttribute } from '@systole/cib';
+import { type Cib, type Copies, type CopiesRequest, copyRecordOf, replicationAttribute } from '@systole/cib';
 import { type Answer, nodeState, transientAttributes } from '@systole/crm';
 import type { NodeRequest } from '@systole/node';
 import type { Cluster, Steps } from '@systole/ra/replication/member';
@@ -9,7 +9,6 @@ import {
   parseAnnouncement,
   replicationRecordOf,
 } from '@systole/ra/replication/record';
-import { type CopiesFacts, readCopies, replacementOf } from '@systole/status/copies';
 import { databaseIds } from '../../plan/databases.ts';
 import { Unavailable } from './database-agent.ts';
 
@@ -20,8 +19,7 @@ export interface DaemonAccess {
   /** Undefined while the daemon is down. */
   readonly cib: () => Cib | undefined;
   readonly ask: (request: NodeRequest) => Steps<Answer>;
-  readonly replaced: (expected: CopyRecord, record: CopyRecord, isBinding: boolean) => void;
-  readonly facts: () => Omit<CopiesFacts, 'cib'>;
+  readonly copies: (request: CopiesRequest) => Steps<Copies | undefined>;
 }
 
 const positionAttribute = `${databaseIds.primitive}-position`;
@@ -30,7 +28,7 @@ const reportAttribute = replicationAttribute(databaseIds.primitive);
 const valueOf = (cib: Cib, node: string, name: string): string | undefined =>
   transientAttributes(nodeState(cib, node)).get(name);
 
-export function daemonCluster({ node, nodes, delay, cib, ask, facts, replaced }: DaemonAccess): Cluster {
+export function daemonCluster({ node, nodes, delay, cib, ask, copies }: DaemonAccess): Cluster {
   function* current(): Steps<Cib | undefined> {
     yield* delay();
     return cib();
@@ -59,18 +57,8 @@ export function daemonCluster({ node, nodes, delay, cib, ask, facts, replaced }:
       return { stored, record: replicationRecordOf(stored), announcements, reports };
     },
     *copies(replace) {
-      const before = yield* current();
-      if (before === undefined) return undefined;
-      const request = replace && replacementOf(before, databaseIds.primitive, replace, 'root');
-      if (replace && request) replaced(replace.expected, replace.record, false);
-      const answer = request && (yield* ask(request));
-      const after = cib();
-      if (after === undefined || (answer?.ok === false && answer.code !== 'conflict')) return undefined;
-      const copies = readCopies({ ...facts(), cib: after }, databaseIds.primitive);
-      if (replace === undefined) return copies;
-      if (answer?.ok !== true) return { ...copies, hasConflict: true };
-      if (copies.unbound.length === 0) replaced(replace.expected, replace.record, true);
-      return copies;
+      yield* delay();
+      return yield* copies({ resource: databaseIds.primitive, ...(replace && { replace }) });
     },
     announce: (announcement) => set(positionAttribute, announcement && formatAnnouncement(announcement)),
     setScore: (score) => set(`master-${databaseIds.primitive}`, score?.toString().toUpperCase()),

@@ -1,5 +1,5 @@
 /** A replicated database: its servers, their agents, and a client that writes to whichever server accepts that. */
-import { type Cib, type CopyRecord, copyRecordOf, currentCopies, withRejoin } from '@systole/cib';
+import { type Cib, copyRecordOf, currentCopies, withRejoin } from '@systole/cib';
 import type { StartProcess } from '@systole/kernel';
 import { exitCode } from '@systole/ra';
 import type { Cluster, Member } from '@systole/ra/replication/member';
@@ -10,6 +10,7 @@ import type { DatabaseFault } from '../../plan/fault.ts';
 import { firstMachines } from '../../plan/machine-numbers.ts';
 import type { ClusterSettings } from '../../plan/settings.ts';
 import type { WorldEvent } from '../../reporting/world-event.ts';
+import { accessCopies } from '../daemons/copies-route.ts';
 import type { Daemons } from '../daemons/daemons.ts';
 import { ask, type Procedure, runOn, runProcedure, sleep } from '../daemons/procedure.ts';
 import type { Machine, Program } from '../machines/machine.ts';
@@ -64,15 +65,6 @@ const RESPONSE_MS = 5000;
 const LINK_TIMEOUT_MS = 10_000;
 
 const begun: Readonly<Record<string, ServiceState>> = { promote: 'promoting', demote: 'demoting', stop: 'stopping' };
-
-const textOf = ({ copies, requests, details }: CopyRecord): string =>
-  [copies, requests, details]
-    .flatMap((part) =>
-      Object.entries(part)
-        .map((entry) => entry.join('='))
-        .toSorted(),
-    )
-    .join(' ');
 
 export class Databases {
   readonly #parts: DatabaseParts;
@@ -263,19 +255,7 @@ export class Databases {
       delay: () => this.#delay(),
       cib: () => daemons.of(site.id)?.daemon.node?.cib,
       ask: (request) => ask(events, daemons, site.id, request),
-      replaced: (expected, record, isBinding) =>
-        this.#parts.see({
-          type: 'copiesReplaced',
-          machine: site.id,
-          expected: textOf(expected),
-          record: textOf(record),
-          isBinding,
-        }),
-      facts: () => ({
-        isTwoNode: daemons.of(site.id)?.daemon.node?.isTwoNodeMode ?? true,
-        now: this.#parts.machines().get(site.id).wall(),
-        timeZone: 'UTC',
-      }),
+      copies: (request) => accessCopies(this.#parts, site.id, request),
     });
   }
 

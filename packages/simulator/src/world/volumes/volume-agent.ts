@@ -3,13 +3,16 @@
  * is as slow and as uncertain as the cluster makes it. Time passes between each observation and the action that it leads to.
  */
 import {
+  afterClaim,
   type Cib,
-  type Constraint,
-  diff,
+  type Copies,
+  type CopiesRequest,
+  recordOfSoleCopy,
+  replaceAttemptsMax,
   replicationAttribute,
-  soleCopyId,
+  type SoleCopy,
+  soleCopyIn,
   soleCopyOf,
-  soleCopyRecord,
 } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import type { NodeRequest } from '@systole/node';
@@ -41,8 +44,8 @@ export interface VolumeAgentParts {
   /** Undefined while the daemon is down. */
   readonly cib: () => Cib | undefined;
   readonly ask: (request: NodeRequest) => Procedure<Answer>;
-  /** Whether the peer must obey the record. If both sides of a split can have quorum, it must be a member, fenced or shut down. */
-  readonly isPeerBound: () => boolean;
+  /** The route for the volume's record. Undefined if it does not answer. */
+  readonly copies: (replace?: CopiesRequest['replace']) => Procedure<Copies | undefined>;
   /** The working disk that has this copy. */
   readonly findDisk: (id: string) => BackingDisk | undefined;
   /** The last writes before each loss of the peer, until they have been compared. The list survives a reboot. */
@@ -65,16 +68,10 @@ const STEPS_PER_MONITOR = 3;
 
 /** The record as it was read, on which a later change is conditional. */
 interface Observation extends VolumeFacts {
-  readonly record: Constraint | undefined;
+  readonly record: SoleCopy | undefined;
   readonly witness: number | undefined;
   readonly contents: BackingDisk | undefined;
 }
-
-const recordIn = ({ configuration }: Cib): Constraint | undefined =>
-  configuration.constraints.find(({ id }) => id === soleCopyId(volumeIds.name));
-
-const ruleIdOf = (record: Constraint | undefined): string | undefined =>
-  record?.kind === 'location' ? record.rules[0]?.id : undefined;
 
 /** Lives for one boot of its machine, like the agent's files in `/run`. */
 export class VolumeAgent {
@@ -251,7 +248,7 @@ export class VolumeAgent {
     const { rules, cib, peer, machine } = this.#parts;
     const { role, disk, connection, replication, contents } = facts;
     const evidence = evidenceOf(contents);
-    if (rules.mayAcknowledgeClaim(facts)) this.#acknowledged = ruleIdOf(facts.record);
+    if (rules.mayAcknowledgeClaim(facts)) this.#acknowledged = facts.record?.claim;
     const isJudged = connection !== 'Connected' && role !== 'Primary' && disk !== 'Diskless';
     if (replication === 'Established') this.#isResyncAllowed = this.#hasContinuedAlone = false;
     if (isJudged && disk === 'Consistent' && contents?.base !== undefined) this.#hasContinuedAlone = true;
@@ -284,7 +281,7 @@ export class VolumeAgent {
     const { cib, peer, rules } = this.#parts;
     const facts = yield* this.#observe();
     if (facts === undefined || this.#device === undefined) return;
-    const isUnacknowledged = attributeOf(cib(), peer, acknowledgmentAttribute) !== ruleIdOf(facts.record);
+    const isUnacknowledged = attributeOf(cib(), peer, acknowledgmentAttribute) !== facts.record?.claim;
     if (!rules.mustBlockPort({ ...facts, isUnacknowledged })) this.#device.isPortBlocked = false;
   }
 
@@ -362,7 +359,7 @@ export class VolumeAgent {
     if (this.isStrict && device?.peerRole === 'Primary') this.#parts.drbd.disconnect(device);
     this.#parts.drbd.down(this.#parts.machine);
     if (!wasInSync || device.disk !== 'Outdated') return;
-    const record = this.#recordFor(this.#parts.peer, '', evidenceOf(device.backing).position);
+    const record = this.#recordFor(undefined, this.#parts.peer, false, evidenceOf(device.backing).position);
     yield* this.#locked(this.#replace(undefined, record));
   }
 
@@ -425,14 +422,9 @@ export class VolumeAgent {
     };
     yield* sleep(5, 80);
     if (cib === undefined) return undefined;
-    const sole = soleCopyOf(cib.configuration, volumeIds);
-    const holder = sole === undefined ? 'none' : sole === node ? 'self' : 'peer';
-    const record = recordIn(cib);
-    const rule = record?.kind === 'location' ? record.rules[0] : undefined;
-    const isForced = /-(?:created$|forced)/u.test(rule?.id ?? '');
-    const [expression] = rule?.expressions ?? [];
-    const position = expression?.type === 'attribute' ? /-at-(\d+)$/u.exec(expression.id ?? '')?.[1] : undefined;
-    const witness = position === undefined ? undefined : Number(position);
+    const record = soleCopyOf(cib, volumeIds);
+    const holder = record === undefined ? 'none' : record.node === node ? 'self' : 'peer';
+    const { isForced = false, witness } = record ?? {};
     const isReplaced = (this.#attached?.id ?? this.copyId) !== this.copyId;
     return { ...state, verdict: undefined, holder, record, witness, isForced, isReplaced };
   }
@@ -478,24 +470,26 @@ export class VolumeAgent {
     return yield* this.#writeClaim(facts);
   }
 
-  /** Each claim has a new rule ID, so a release that is still in flight no longer matches. */
-  #recordFor(node: string, mark: string, witness: number | undefined): Constraint {
-    const claim = soleCopyRecord(volumeIds, node, 'created');
-    const id = `${claim.id}-node${witness === undefined ? '' : `-at-${witness}`}`;
-    const rules = claim.rules.map((rule) => ({
-      ...rule,
-      id: `${claim.id}-${mark}${node}-${this.#parts.now()}`,
-      expressions: rule.expressions.map((expression) => ({ ...expression, id })),
-    }));
-    return { ...claim, rules };
+  /** Each claim has a new ID, so a release that is still in flight no longer matches. */
+  #recordFor(
+    before: SoleCopy | undefined,
+    node: string,
+    isForced: boolean,
+    witness: number | undefined,
+  ): SoleCopy | undefined {
+    const { now, machine } = this.#parts;
+    const claim = { node, claim: `${machine}a${now()}`, isForced, ...(witness !== undefined && { witness }) };
+    return afterClaim(before, claim, Math.floor(now() / 1000));
   }
 
   *#writeClaim(facts: Observation): Procedure<boolean> {
-    const { holder, record, isForced, disk, peerDisk } = facts;
-    const { node, isPeerBound, savedLogs } = this.#parts;
+    const { record, isForced, disk, peerDisk } = facts;
+    const { node, peer, copies, savedLogs } = this.#parts;
+    const bindsPeer = (answer: Copies | undefined): boolean => answer?.unbound.includes(peer) === false;
     this.#isPeerStale = true;
-    const claim = this.#recordFor(node, isForced && disk !== 'UpToDate' ? 'forced' : '', this.#chooseWitness(facts));
-    if (holder === 'peer' || !isPeerBound() || !(yield* this.#replace(record, claim)) || !isPeerBound()) return false;
+    const claim = this.#recordFor(record, node, isForced && disk !== 'UpToDate', this.#chooseWitness(facts));
+    if (claim === undefined || !bindsPeer(yield* copies()) || !bindsPeer(yield* this.#replace(record, claim)))
+      return false;
     const backing = this.#device?.backing;
     if (this.#sharedPosition !== undefined && peerDisk !== 'UpToDate' && backing !== undefined)
       savedLogs.push(backing.lastWrite);
@@ -517,21 +511,15 @@ export class VolumeAgent {
     if (facts !== undefined && this.#parts.rules.mayRelease(facts)) yield* this.#replace(facts.record, undefined);
   }
 
-  *#replace(expected: Constraint | undefined, wanted: Constraint | undefined): Procedure<boolean> {
-    const cib = this.#parts.cib();
-    if (cib === undefined) return false;
-    const current = recordIn(cib);
-    if (JSON.stringify(current) !== JSON.stringify(expected)) return false;
-    const all = cib.configuration.constraints;
-    const kept = current === undefined ? [...all, wanted] : all.map((one) => (one === current ? wanted : one));
-    const constraints = kept.filter((one) => one !== undefined);
-    const change = diff(cib, { ...cib, configuration: { ...cib.configuration, constraints } });
-    const verb = current === undefined ? 'create' : wanted === undefined ? 'delete' : 'replace';
-    const [command, origin] = [
-      `cibadmin --${verb}`,
-      { type: 'cibadmin', action: verb === 'replace' ? 'edit' : verb },
-    ] as const;
-    return (yield* this.#parts.ask({ type: 'change', change, user: 'root', command, origin })).ok;
+  /** Like `systole-copies`, it tries again after a conflict with another change, while the record is still the expected one. */
+  *#replace(expected: SoleCopy | undefined, wanted: SoleCopy | undefined): Procedure<Copies | undefined> {
+    const replace = { expected: recordOfSoleCopy(expected), record: recordOfSoleCopy(wanted) };
+    for (let attempt = 0; attempt < replaceAttemptsMax; attempt++) {
+      const answer = yield* this.#parts.copies(replace);
+      if (answer?.hasConflict !== true) return answer;
+      if (soleCopyIn(answer.record)?.claim !== expected?.claim) break;
+    }
+    return undefined;
   }
 }
 

@@ -1,7 +1,6 @@
 /** A service's replicated volume: its disks, its agents, and a client that writes to the service and waits for each acknowledgement. */
-import { type Cib, policyInput, soleCopyOf, volumesOf } from '@systole/cib';
+import { type Cib, soleCopyOf, volumeRecordKey, volumesOf } from '@systole/cib';
 import type { StartProcess } from '@systole/kernel';
-import { readClusterState } from '@systole/pe';
 import { exitCode } from '@systole/ra';
 import { firstVolume } from '../../configuration/volume-configuration.ts';
 import type { EventQueue } from '../../determinism/event-queue.ts';
@@ -10,6 +9,7 @@ import type { VolumeRollback } from '../../plan/fault.ts';
 import type { VolumeStart } from '../../plan/settings.ts';
 import { volumeIds } from '../../plan/volumes.ts';
 import type { WorldEvent } from '../../reporting/world-event.ts';
+import { accessCopies } from '../daemons/copies-route.ts';
 import type { Daemons } from '../daemons/daemons.ts';
 import { ask, type Procedure, runOn, sleep } from '../daemons/procedure.ts';
 import type { Machine, Program } from '../machines/machine.ts';
@@ -28,8 +28,7 @@ export interface VolumeParts {
   /** The primitive that writes. */
   readonly server: string;
   readonly rules: VolumeRules;
-  /** Whether only one side of a partition can have quorum. */
-  readonly isQuorumExclusive: boolean;
+  readonly isTwoNodeMode: boolean;
   readonly events: EventQueue;
   readonly services: Services;
   readonly daemons: Daemons;
@@ -129,7 +128,7 @@ export class Volumes {
     const other = this.#lastAttached.get(3 - machine);
     const isRecorded = machines().all.some(({ id }) => {
       const cib = daemons.of(id)?.cib;
-      return cib !== undefined && soleCopyOf(cib.configuration, volumeIds) === machineName(machine);
+      return cib !== undefined && soleCopyOf(cib, volumeIds)?.node === machineName(machine);
     });
     const isSole = isRecorded || this.#lastAttached.get(machine)?.isPeerOutdated === true;
     return !isSole && other?.state === 'Consistent' && intactUpTo(other) === this.#lastWrite;
@@ -164,7 +163,8 @@ export class Volumes {
   }
 
   /** Describes what keeps the service from having all its data, on two current copies if it has a volume. */
-  missing({ configuration }: Cib): string | undefined {
+  missing(cib: Cib): string | undefined {
+    const { configuration } = cib;
     const [volume] = volumesOf(configuration);
     const isConfigured = configuration.resources.some(({ id }) => id === volumeIds.name);
     if (isConfigured && this.#parts.services.where(this.#parts.server).length === 0)
@@ -181,7 +181,7 @@ export class Volumes {
       const intact = backing === undefined ? 0 : intactUpTo(backing);
       if (intact !== this.#lastWrite) return `the copy on ${node} lacks write ${intact + 1}`;
     }
-    const holder = soleCopyOf(configuration, volume);
+    const holder = soleCopyOf(cib, volume)?.node;
     return holder && `${holder} is still recorded as having the only current copy`;
   }
 
@@ -302,7 +302,11 @@ export class Volumes {
         sleep: (minMs, maxMs = minMs) => sleep(events, this.#between(minMs, maxMs)),
         cib: () => daemons.of(machine)?.cib,
         ask: (request) => ask(events, daemons, machine, request),
-        isPeerBound: () => this.#parts.isQuorumExclusive || !this.#isPeerUnclean(machine),
+        copies: (replace) =>
+          accessCopies(this.#parts, machine, {
+            resource: volumeRecordKey(volumeIds.name),
+            ...(replace && { replace }),
+          }),
         findDisk: (id) => this.#findDisk(machine, id),
         savedLogs,
         startBackground: (steps) =>
@@ -323,13 +327,6 @@ export class Volumes {
     if (disk === undefined || this.#failedDisks.has(disk)) return undefined;
     this.#lastAttached.set(machine, disk);
     return disk;
-  }
-
-  #isPeerUnclean(machine: number): boolean {
-    const cib = this.#parts.daemons.of(machine)?.cib;
-    const present = { now: this.#parts.machines().get(machine).wall(), timeZone: 'UTC' };
-    const peer = cib && readClusterState(policyInput(cib, true), present).nodeByName.get(machineName(3 - machine));
-    return peer?.isUnclean !== false;
   }
 
   #between(min: number, max: number): number {
