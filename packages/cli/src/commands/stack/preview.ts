@@ -4,6 +4,7 @@ import { type Difference, differences } from '@systole/services/definition/diffe
 import { type Definition, withOptions } from '@systole/services/definition/options';
 import { errorOf } from '@systole/services/execution/execute';
 import type { Planned } from '@systole/services/planning/plan';
+import { loginDirectory } from '@systole/services/preparation';
 import type { Context } from '../../shell/context.ts';
 import { planServices } from '../service/command.ts';
 import type { Step } from './plan.ts';
@@ -19,15 +20,16 @@ export interface PreviewedStep extends Outcome {
 const deferredKeys = ['needs', 'with', 'standby-check'] as const;
 
 /** The part of an entry that can be planned now, and the differences of the rest, if it has one. */
-function divided(definition: Definition, before: Definition): readonly [Definition, (readonly Difference[])?] {
-  const { needs = [] } = definition;
+export function divided(definition: Definition, before: Definition): readonly [Definition, (readonly Difference[])?] {
+  const { needs = [], 'env-file': file } = definition;
   const present = needs.filter((need) => before.needs?.includes(need));
-  if (present.length === needs.length && [undefined, before.with].includes(definition.with)) return [definition];
+  // The step of the database creates that file.
+  const isNewLogin = file !== before['env-file'] && needs.some((need) => file?.startsWith(`${loginDirectory(need)}/`));
+  if (!isNewLogin && present.length === needs.length && [undefined, before.with].includes(definition.with))
+    return [definition];
+  const keys = isNewLogin ? ([...deferredKeys, 'env-file'] as const) : deferredKeys;
   const kept = withOptions(before, present.length === 0 ? {} : { needs: present }, ['needs']);
-  return [
-    withOptions(definition, kept, deferredKeys),
-    differences(before, withOptions(before, definition, deferredKeys)),
-  ];
+  return [withOptions(definition, kept, keys), differences(before, withOptions(before, definition, keys))];
 }
 
 function previewOf({ name, running }: Step, planned: Planned, deferred?: readonly Difference[]): PreviewedStep {
