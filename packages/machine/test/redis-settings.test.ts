@@ -1,7 +1,7 @@
 /** The option `settings` on a real Redis server, which has no TCP port. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ServerSettings } from '@systole/cib';
@@ -70,4 +70,20 @@ test('a user survives CONFIG REWRITE, and a rejected change leaves it alone and 
   await send('CONFIG', 'REWRITE');
   await apply({});
   expect([await send('ACL', 'USERS'), readFileSync(config, 'utf8').includes('shop')]).toEqual(['default', false]);
+});
+
+test('a rule that Redis rejects only after it has begun to listen is refused', options, async () => {
+  const { apply } = await started();
+  expect((await apply({ 'user.shop': 'on >Hush +nosuchcommand' }))?.refusal).toMatch(/Unknown command(?!.*Hush)/u);
+});
+
+test('after CONFIG REWRITE, a new requirepass also applies at the next start', options, async () => {
+  const { config, apply, send } = await started();
+  await apply({ requirepass: 'old' });
+  await send('CONFIG', 'REWRITE');
+  expect(readFileSync(config, 'utf8')).toContain('user default');
+  expect(await apply({ requirepass: 'new' })).toEqual({ pending: [], lowered: [] });
+  expect([await send('AUTH', 'new'), readFileSync(config, 'utf8').includes('user default')]).toEqual(['OK', false]);
+  appendFileSync(config, 'user default on >new ~* &* +@all -flushall\n');
+  expect((await apply({ requirepass: 'newer' }))?.refusal).toContain('override requirepass');
 });

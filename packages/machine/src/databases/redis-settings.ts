@@ -21,6 +21,9 @@ const pollMs = 20;
 /** The temporary server ends by itself if this process is killed. */
 const scratchLifetimeS = 30;
 
+/** How `CONFIG REWRITE` saves the default user without rules of its own. That line overrides `requirepass`. */
+const savedDefaultUser = /^user default on(?: (?:nopass|sanitize-payload|#[\da-f]{64}))* ~\* &\* \+@all$/u;
+
 /** These take several arguments. Any other value is one argument, even if it has spaces. */
 const hasArguments =
   /^(?:user\..*|save|client-output-buffer-limit|oom-score-adj-values|latency-tracking-info-percentiles|shutdown-on-sig\w+)$/u;
@@ -75,9 +78,10 @@ async function withScratchServer<Result>(
   const child = spawn('setpriv', ['--reuid', user, '--regid', user, '--init-groups', ...argv], { cwd: '/' });
   const ended = Promise.all([readText(child.stdout), readText(child.stderr), once(child, 'close')]);
   try {
-    while (!existsSync(socket) && child.exitCode === null && child.signalCode === null) await sleep(pollMs);
-    if (existsSync(socket))
-      return await work(sender({ ...(await readSettings({ ...parameters, config: file.path })), socket }));
+    const send = sender({ ...(await readSettings({ ...parameters, config: file.path })), socket });
+    // The server listens before it loads its users, and may still exit then.
+    for (; child.exitCode === null && child.signalCode === null; await sleep(pollMs))
+      if (existsSync(socket) && ['answer', 'error'].includes((await send('PING')).type)) return await work(send);
   } finally {
     child.kill();
     await ended;
@@ -85,7 +89,8 @@ async function withScratchServer<Result>(
   // The line before the cause quotes the directive, whose value may be a password.
   const lines = (await ended).slice(0, 2).join('').trim().split('\n');
   const directive = lines.map((line) => /^>>> '([\w-]+)/u.exec(line)?.[1]).find(Boolean);
-  throw new SystoleError('refused', `Redis rejects ${directive ?? 'the settings'}: ${lines.at(-1)}`);
+  const cause = lines.map((line) => /Error loading ACL rule .*/u.exec(line)?.[0]).find(Boolean) ?? lines.at(-1);
+  throw new SystoleError('refused', `Redis rejects ${directive ?? 'the settings'}: ${cause}`);
 }
 
 export function redisSettings(parameters: Parameters, settings: Settings): SettingsDriver {
@@ -102,6 +107,7 @@ export function redisSettings(parameters: Parameters, settings: Settings): Setti
     text
       .split('\n')
       .filter((line) => !names.some((name) => definesUser(line, userOf(name))))
+      .filter((line) => !names.includes('requirepass') || !savedDefaultUser.test(line))
       .join('\n');
 
   async function test({ settings: wanted, text, added }: Candidate): Promise<void> {
@@ -110,7 +116,15 @@ export function redisSettings(parameters: Parameters, settings: Settings): Setti
     if (taken !== undefined)
       throw new SystoleError('refused', `${config} already defines the user ${taken}; remove that line on each node`);
     const rest = withoutUsers(withoutLine(readConfig(file, config), include), Object.keys(wanted));
-    await withScratchServer(parameters, settings, `${rest}\n${text}`, (scratch) => answerTo(scratch, 'PING'));
+    await withScratchServer(parameters, settings, `${rest}\n${text}`, async (scratch) => {
+      const { requirepass: password } = wanted;
+      if (password && (await scratch('AUTH', password)).type !== 'answer')
+        throw new SystoleError(
+          'refused',
+          `the rules of the user default override requirepass; remove them from ${config} or its aclfile on each node`,
+        );
+      await answerTo(scratch, 'PING');
+    });
   }
 
   async function reload(names: readonly string[], wanted: ServerSettings): Promise<readonly string[]> {
@@ -140,7 +154,7 @@ export function redisSettings(parameters: Parameters, settings: Settings): Setti
     test,
     install: (text) => installIncluded(file, config, include, text),
     tidy: (names) => {
-      if (!names.some(userOf)) return;
+      if (!names.some(userOf) && !names.includes('requirepass')) return;
       const before = readConfig(file, config);
       const after = withoutUsers(before, names);
       if (after !== before) replaceConfig(file, realpathSync(config), after);
