@@ -128,6 +128,8 @@ export interface VersionRow extends Pick<
   readonly problem?: string;
   /** A procedure is installing or undoing a version of the service. */
   readonly isChanging?: true;
+  /** The service has data on this node, so it may have written the files of `drift` itself. */
+  readonly mayBeData?: true;
 }
 
 export interface CertificateRow extends PresentedCertificate {

@@ -13,6 +13,7 @@ import {
   versionsOf,
 } from '@systole/cib';
 import { defined } from '@systole/kernel';
+import { keepsDataOn } from '@systole/services/keeper/kept-data';
 import { rolloutsIn } from '@systole/services/versions/rollouts';
 
 /** What a deploy or an upgrade has changed identically on all nodes is about to be the current version. */
@@ -44,7 +45,9 @@ export function serviceVersions(cib: Cib): Pick<StatusReport, 'versions' | 'cert
           kind === 'files' && changing.get(service) !== 'files' ? driftIn(report, reportsOf(service)) : undefined;
         const state = fitnessOf({ [kind]: current }, { [kind]: report });
         const facts = defined({ current, version, awaits, drift, saved, loss, isIncomplete, problem: problem?.text });
-        return [{ service, kind, node, state, ...facts, ...(changing.has(service) && { isChanging: true }) }];
+        const mayBeData = drift !== undefined && keepsDataOn(cib.configuration, service, node);
+        const flags = { ...(changing.has(service) && { isChanging: true as const }), ...(mayBeData && { mayBeData }) };
+        return [{ service, kind, node, state, ...facts, ...flags }];
       }),
     ),
   );

@@ -48,7 +48,7 @@ function driftAdvice({ service, node, drift }: VersionRow, all: readonly Version
   const edited = rows.map((one) => one.node);
   const publish = sh`systole service publish ${service}`;
   if (rows.length > 1 && drift?.digest !== undefined && rows.every((one) => one.drift?.digest === drift.digest))
-    return `${listed(edited)} have the same edits. To keep them, run this on one of those nodes: ${publish}`;
+    return `the edits on ${listed(edited)} are the same. To keep them, run this on one of those nodes: ${publish}`;
   return edited.length === 1
     ? `to keep the local edits, run this on ${node}: ${publish}. To discard them, run it with --force on another node`
     : `the edits on ${listed(edited)} may differ. Merge those that you want to keep on one node, and run this there: ${sh`systole --force service publish ${service}`}`;
@@ -57,7 +57,7 @@ function driftAdvice({ service, node, drift }: VersionRow, all: readonly Version
 const dataAdvice = ({ service, node }: VersionRow): string =>
   `if ${service} has written these files itself, list only its configuration in --files. To keep your own edits, add their paths to this command on ${node}: ${sh`systole service publish ${service}`}`;
 
-function rowFindings(row: VersionRow, all: readonly VersionRow[], hasData: boolean): readonly StatusFinding[] {
+function rowFindings(row: VersionRow, all: readonly VersionRow[]): readonly StatusFinding[] {
   const { service, node, saved, isChanging, isIncomplete, loss } = row;
   const drift = loss === undefined ? row.drift : undefined;
   const missing = isIncomplete ? `. Some are missing, so ${node} takes over only as a last resort` : '';
@@ -72,7 +72,7 @@ function rowFindings(row: VersionRow, all: readonly VersionRow[], hasData: boole
         text: printable(
           `the files of ${service} have drifted on ${node}: ${listed([...drift.paths, ...more])}${missing}`,
         ),
-        advice: hasData ? dataAdvice(row) : driftAdvice(row, all),
+        advice: row.mayBeData ? dataAdvice(row) : driftAdvice(row, all),
       } as const),
     saved?.reason === 'edited' && !isChanging
       ? ({
@@ -86,19 +86,8 @@ function rowFindings(row: VersionRow, all: readonly VersionRow[], hasData: boole
   return found.flatMap((one) => (one === undefined ? [] : { ...one, about: { resource: service, node }, cures: [] }));
 }
 
-export function installationFindings({
-  versions = [],
-  services = [],
-}: Pick<StatusReport, 'versions' | 'services'>): readonly StatusFinding[] {
-  const withData = services.filter(({ data }) => data?.storage === 'local' || data?.storage === 'shared');
-  return versions.flatMap((row) =>
-    rowFindings(
-      row,
-      versions,
-      withData.some(({ name }) => name === row.service),
-    ),
-  );
-}
+export const installationFindings = ({ versions = [] }: Pick<StatusReport, 'versions'>): readonly StatusFinding[] =>
+  versions.flatMap((row) => rowFindings(row, versions));
 
 /** `now` is Unix time in milliseconds. */
 export const isExpiring = ({ validFrom, validTo }: PresentedCertificate, now: number): boolean =>

@@ -53,8 +53,10 @@ test('edits on several nodes must be merged before a publish', () => {
 });
 
 test("what may be a service's data is never to be discarded with --force", () => {
-  const versions = [{ ...row, drift: { paths: ['/etc/a'], count: 1 } }];
-  const services = [{ name: 'web', data: { storage: 'local' } }] as unknown as NonNullable<StatusReport['services']>;
-  expect(installationFindings({ versions })[0]?.advice).toContain('--force');
-  expect(installationFindings({ versions, services })[0]?.advice).toMatch(/^if web has written these files(?!.*force)/);
+  const drifted = { ...row, drift: { paths: ['/etc/a'], count: 1 } };
+  const [edit, data] = [drifted, { ...drifted, mayBeData: true as const }].map((one) =>
+    installationFindings({ versions: [one] }),
+  );
+  expect(edit?.[0]?.advice).toContain('--force');
+  expect(data?.[0]?.advice).toMatch(/^if web has written these files(?!.*force)/);
 });
