@@ -11,7 +11,6 @@ import { blocksIn } from './manual-steps.ts';
 
 const bin = '/usr/lib/postgresql/15/bin';
 const tools = [
-  'weed',
   'ipmi_sim',
   'fence_ipmilan',
   'restic',
@@ -224,7 +223,9 @@ const stacks = { postgresql: ['db', 'wiki'], mariadb: ['mariadb'], redis: ['redi
 
 describe.for(['postgresql', 'mariadb', 'redis'] as const)('backups with %s', (kind) => {
   const names = stacks[kind];
+  const isS3 = kind === 'postgresql';
   const options = { ...skipIf(notHere, needs(...tools).unmet), timeout: 1_200_000 };
+  const withServer = { ...options, ...skipIf(notHere, needs(...tools, ...(isS3 ? ['weed'] : [])).unmet) };
   const install = `rm -f /etc/init.d/mariadb /etc/init.d/redis-server; systemctl enable --now ${packagedUnits[names[0]]}`;
 
   test('dropped data is restored after two changes of the primary, as a copy and in place', options, async () => {
@@ -241,10 +242,9 @@ describe.for(['postgresql', 'mariadb', 'redis'] as const)('backups with %s', (ki
     await eventually(() => cluster.onAll('test ! -e /var/lib/postgresql/15/main/pg_replslot/systole_backup'));
   });
 
-  test('the whole stack is restored on new machines from the location and the key', options, async () => {
+  test('the whole stack is restored on new machines from the location and the key', withServer, async () => {
     await using cluster = await open();
     const { shared } = cluster.machines;
-    const isS3 = names[0] === 'db';
     const site = new Site(cluster, names, isS3 ? 's3://bucket/shop' : `${shared}/backups`);
     const prepareMachine = `${isS3 ? await startS3(cluster) : ''}\n${install}`;
     await site.setUp(
