@@ -1,5 +1,12 @@
 /** Refuses a change that loses the record of where a service's data is, or that declares local data without it. */
-import { allPrimitives, type Configuration, dataNodesOf, resourcesWithin, unconditionalValues } from '@systole/cib';
+import {
+  allPrimitives,
+  type Configuration,
+  dataNodesOf,
+  resourcesWithin,
+  traitsOf,
+  unconditionalValues,
+} from '@systole/cib';
 import { listed, sh } from '@systole/kernel';
 import { isCorrected, type LostRecord, lostRecords } from '@systole/language/draft/data-records';
 import { error, suspicious, type Violation } from './lint/violation.ts';
@@ -14,7 +21,7 @@ export function dataRecordViolations(
   const violations =
     source?.origin.type === 'service'
       ? lost.flatMap(otherDataFrom)
-      : [...withoutDataNode(before, after), ...lost.map(lossOf)];
+      : [...withoutClone(before, after), ...withoutDataNode(before, after), ...lost.map(lossOf)];
   // The members of a group share one record, and the strictest refusal counts.
   const ordered = violations.toSorted((a, b) => Number(a.override === undefined) - Number(b.override === undefined));
   return [...new Map(ordered.map((one) => [one.id, one])).values()];
@@ -58,6 +65,20 @@ function otherDataFrom(lost: LostRecord): readonly Violation[] {
       `use ${sh`--data-from ${record.node}`}, or give that data up with --force`,
     ),
   ];
+}
+
+/** Deleting a clone keeps its primitive. A database's server would then run alone, on any node, with whatever copy that has. */
+function withoutClone(before: Configuration, after: Configuration): readonly Violation[] {
+  const uncloned = allPrimitives(after.resources.filter(({ kind }) => kind !== 'clone'));
+  const servers = uncloned.filter(({ agent }) => traitsOf(agent).database !== undefined).map(({ id }) => id);
+  return before.resources.flatMap((top) => {
+    if (top.kind !== 'clone' || !servers.includes(top.member.id)) return [];
+    return error(
+      ['data.uncloned', top.id],
+      `${top.id} is a replicated database, and without its clone, ${top.member.id} could run on an outdated copy`,
+      `to remove the database, run: ${sh`systole service remove ${top.id}`}`,
+    );
+  });
 }
 
 /** Each instance of a clone or bundle has its own data. */

@@ -17,7 +17,13 @@ function verdict(states: readonly string[], wanted: string, origin: Origin = { t
   return violations.map(({ override }) => (override === undefined ? 'refused' : 'needs force')).join() || 'accepted';
 }
 
+const server = 'primitive server ocf:systole:mariadb';
+const database = `${server}; clone db server meta promotable=true`;
+
 const cases: readonly (readonly [readonly string[], string, string])[] = [
+  [[database], server, 'refused'],
+  [[database], '', 'accepted'],
+  [[database], database.replace(' db ', ' renamed '), 'accepted'],
   [[found], wiki(), 'refused'],
   [[found], wiki('data-node=n1'), 'refused'],
   [[found], wiki('', 'renamed'), 'refused'],
