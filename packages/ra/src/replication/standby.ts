@@ -156,6 +156,9 @@ function* rejoin(member: Member, view: View, primary: string): Steps<string | un
   }
   if (isAsked) {
     marks.delete('synchronized');
+    // A strict primary may still list this server, so only its own report shows that the copy is incomplete.
+    yield* member.cluster.setScore(scores.never);
+    yield* report(member, view, `catching-up: copying the data from ${primary}`);
     if (driver.disownHistory) yield* driver.disownHistory();
   }
   yield* driver.follow(primary, plan.rebuild);

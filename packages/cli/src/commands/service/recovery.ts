@@ -125,7 +125,9 @@ async function awaitStandby(context: Context, database: RecordedDatabase, node: 
       return `${node} is an asynchronous standby of ${primaryOf(now.report, database.resource)}.`;
     const role = database.protocol === 'assignment' ? 'the synchronous standby' : 'a standby';
     return (
-      copies[node] === 'current' && `${node} is ${role} of ${primaryOf(now.report, database.resource)}, and is in sync.`
+      copies[node] === 'current' &&
+      replication?.state === 'in-sync' &&
+      `${node} is ${role} of ${primaryOf(now.report, database.resource)}, and is in sync.`
     );
   });
   if (text !== undefined) return text;
