@@ -6,7 +6,9 @@ import {
   type Procedure,
   rotationMetaName,
   unconditionalValues,
+  volumesOf,
   withProcedure,
+  withSoleCopy,
 } from '@systole/cib';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
@@ -77,9 +79,17 @@ class Daemons implements Cluster {
     if (next === undefined) return false;
     if ('cib' in next) {
       const isChanged = next.cib.configuration !== cib.configuration;
-      this.history.push((this.cib = isChanged ? this.#prepared(settled(next.cib, present)) : next.cib));
+      this.history.push(
+        (this.cib = isChanged ? this.#prepared(settled(this.#synchronized(next.cib), present)) : next.cib),
+      );
     } else driver.report({ key: next.key, ...('request' in next && { reply: this.#reply(next.request) }) });
     return true;
+  }
+
+  /** While no node is lost, a new volume's second copy is complete immediately. */
+  #synchronized(cib: Cib): Cib {
+    const volumes = this.lost === undefined ? volumesOf(cib.configuration) : [];
+    return volumes.reduce((before, volume) => withSoleCopy(before, volume, undefined), cib);
   }
 
   /** The online nodes report the passwords of a rotation. */
