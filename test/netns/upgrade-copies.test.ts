@@ -3,7 +3,9 @@ import { dirname } from 'node:path';
 import process from 'node:process';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
+import { mariadb } from '../service-faults/databases/mariadb.ts';
 import { switchOver } from '../service-faults/databases/steps.ts';
+import { databaseCase } from '../service-faults/databases/suite.ts';
 import { type Fault, faults, type Scene } from '../service-faults/faults.ts';
 import type { Setup } from '../service-faults/setup.ts';
 import { postgresql, setUpPair } from '../service-faults/setups/postgresql.ts';
@@ -29,6 +31,9 @@ async function upgradeDaemons(scene: Scene, nodes: readonly string[]): Promise<v
   expect(await cluster.sh(active, `systole service show ${setup.resource}`)).toContain(
     `${active} primary, ${standby} current`,
   );
+  const exported = await cluster.sh(active, 'systole export | tee /root/stack.yaml');
+  expect(exported).toMatch(/^ {4}(?:postgresql|mariadb|redis):/mu);
+  expect(await cluster.sh(active, 'systole apply /root/stack.yaml')).toContain('the cluster matches the file');
 }
 
 const stepsWith = (oldPackage: string): readonly Fault[] => [
@@ -72,6 +77,8 @@ describe('the record of current copies', { ...skipIf(notHere, await withoutRelea
   const setups: readonly Setup[] = [
     { ...postgresql, configure: (cluster) => setUpPair(cluster, dirname(oldPackage)) },
     { ...redis, nodes: ['n1', 'n2'] },
+    databaseCase({ name: 'mariadb', database: mariadb, nodes: ['n1', 'n2'], options: '' }, 1, { settings: /^$/u })
+      .setup,
   ];
 
   for (const setup of setups)

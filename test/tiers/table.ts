@@ -247,7 +247,6 @@ export const testFiles: Readonly<Record<string, Row>> = {
       ],
     },
   },
-  'test/netns/upgrade-copies.test.ts': { tier: 'search' },
   'test/netns/upgrade-packages.test.ts': { tier: 'gate', weight: 'heavy' },
   'test/netns/upgrade-redis.test.ts': { tier: 'search' },
   'test/netns/upgrade-services.test.ts': { tier: 'search' },
