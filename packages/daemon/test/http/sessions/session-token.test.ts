@@ -67,7 +67,7 @@ test('a link is single-use, expires after ten minutes, and reports why it is inv
   expect(links.open('one', 'bob', 0)).toEqual({ ok: true, value: { until: 600_000 } });
   expect(links.use('one', '10.0.0.9', 60_000)).toEqual({ ok: true, value: 'bob' });
   const again = links.use('one', '10.0.0.8', 240_000);
-  expect(!again.ok && again.error).toContain('used 3 minutes ago from 10.0.0.9');
+  expect(!again.ok && again.error).toContain('used 3 min ago from 10.0.0.9');
   links.open('late', 'bob', 0);
   expect(links.use('late', '10.0.0.9', 600_000)).toMatchObject({ ok: false });
   expect(links.use('other', '10.0.0.9', 0)).toMatchObject({ ok: false });
