@@ -1,11 +1,13 @@
 /** Plans `service remove`. */
-import { type Cib, type Configuration, diff, type ServiceParts, servicesOfConfiguration } from '@systole/cib';
+import { type Cib, type Configuration, copyKeepersOf, diff, type ServiceParts, servicesOfConfiguration } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
 import { setRole } from '@systole/language/edits/resource-meta';
 import { operationTimeouts } from '../parts.ts';
 import type { ServiceRemoval } from '../steps/steps.ts';
 import type { VolumeRelease } from '../steps/volume-tasks.ts';
+import { nodesOf } from './database-layout.ts';
 import { edited } from './draft-edits.ts';
+import { definitionOf } from './stored.ts';
 
 const clusterMarginMs = 60_000;
 
@@ -33,11 +35,14 @@ export const withStopped = (cib: Cib, { tops }: ServiceParts): Cib => ({
 export function planRemoval(cib: Cib, service: ServiceParts, volume?: VolumeRelease): ServiceRemoval {
   const { name, ids } = service;
   const { startMs, stopMs } = operationTimeouts(cib.configuration, name);
+  const definition = definitionOf(cib.configuration, name);
+  const resource = definition.database && ids.find((id) => copyKeepersOf(cib.configuration).has(id));
   return {
     name,
     ids,
     stop: diff(cib, withStopped(cib, service)),
     timeoutMs: startMs + stopMs + clusterMarginMs,
     ...(volume !== undefined && { volume }),
+    ...(resource !== undefined && { database: { resource, nodes: nodesOf(definition) } }),
   };
 }

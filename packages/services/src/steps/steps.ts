@@ -2,7 +2,7 @@
  * The steps that add, change, deploy and remove a service. Their commands check all nodes first. The steps then act, verify the
  * result as a client would, and undo everything if that fails.
  */
-import { type Change, namedResources, resourceIdOf } from '@systole/cib';
+import { type Change, type Cib, namedResources, resourceIdOf } from '@systole/cib';
 import type { Draft } from '@systole/language/draft/draft';
 import { observedRows } from '@systole/pe';
 import {
@@ -37,6 +37,7 @@ import {
   verifyingAddresses,
   verifyingRestored,
 } from './reachability.ts';
+import { type RemovedDatabase, withOnlyLastPrimary } from './removed-database.ts';
 import type { RollPlan } from './restart-plan.ts';
 import { restored } from './restoring.ts';
 import { preparingRoll, rolling, rollingBack, withoutRollRequest } from './roll.ts';
@@ -86,6 +87,7 @@ export interface ServiceRemoval {
   readonly ids: readonly string[];
   readonly timeoutMs: number;
   readonly volume?: VolumeRelease;
+  readonly database?: RemovedDatabase;
 }
 
 /** The service's own constraints go first, so that only changes to other constraints are remarked on. */
@@ -236,7 +238,7 @@ export function deploySteps(deploy: ServiceDeploy): readonly ServiceStep[] {
 }
 
 /** The service is stopped with its own timeouts, and only then deleted. */
-export function removalSteps({ name, stop, ids, timeoutMs, volume }: ServiceRemoval): readonly ServiceStep[] {
+export function removalSteps({ name, stop, ids, timeoutMs, volume, database }: ServiceRemoval): readonly ServiceStep[] {
   const text = `stopping ${name}`;
   const decide: ServiceAction['decide'] = (round) => {
     const blocked = observedRows(round.state).find(
@@ -246,7 +248,11 @@ export function removalSteps({ name, stop, ids, timeoutMs, volume }: ServiceRemo
       return { cause: `${blocked.id} could not be stopped on ${blocked.nodes.join(', ')}; see systole status` };
     return areStopped(round, ids) ? done : undefined;
   };
-  const deletion = { text: `deleting ${name}`, edit: editing((draft) => removeService(draft, ids)) };
+  const remove = editing((draft) => removeService(draft, ids));
+  const deletion = {
+    text: `deleting ${name}`,
+    edit: (cib: Cib): Cib => remove(database === undefined ? cib : withOnlyLastPrimary(cib, database)),
+  };
   return [
     reversible(text, stop),
     { text, decide, timeoutMs },
