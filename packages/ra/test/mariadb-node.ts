@@ -196,7 +196,8 @@ export class SimulatedMariadb {
     const [first = ''] = values;
     const [, verb, thread] = /^(START|STOP|RESET) SLAVE(?: (IO|SQL)_THREAD| ALL)?$/u.exec(sql) ?? [];
     if (verb !== undefined) this.#control(verb, thread);
-    else if (/^(?:UNLOCK|FLUSH|ALTER USER)/u.test(sql)) return [];
+    else if (/^(?:UNLOCK|FLUSH|ALTER USER|CREATE TABLE|INSERT IGNORE)/u.test(sql)) return [];
+    else if (sql.startsWith("CREATE OR REPLACE USER 'systole_check'")) this.checkError = undefined;
     else if (sql === 'RESET MASTER') this.log.clear();
     else if (sql.includes('RELAY_LOG_FILE')) this.#keepsRelayLog = true;
     else if (sql.startsWith('SET ') && !sql.includes('FOR SELECT')) this.#set(sql, values);

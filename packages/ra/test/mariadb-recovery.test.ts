@@ -251,6 +251,15 @@ test.for([
   });
 });
 
+test.for(['ER_ACCESS_DENIED_ERROR', 'ER_ACCESS_DENIED_NO_PASSWORD_ERROR'])(
+  'after %s, the monitor creates its account',
+  async (error) => {
+    const nodes = await replicating('b');
+    nodes.server('a').checkError = error;
+    expect(await nodes.use('a', checkCommit)).toEqual({ hasCommitted: true });
+  },
+);
+
 test('a primary whose commits have been blocked for too long says so, until one succeeds', async () => {
   const nodes = await replicating('b');
   nodes.server('a').checkError = 'ER_LOCK_WAIT_TIMEOUT';

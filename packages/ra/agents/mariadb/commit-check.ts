@@ -3,7 +3,7 @@ import { messageOf, now } from '../../drivers/replication/instance.ts';
 import { accounts, checkStatements, checkTable } from './accounts.ts';
 import { waitsForStandbys } from './clients.ts';
 import type { MariadbServer } from './server.ts';
-import { codeOf, NoResponse } from './session.ts';
+import { codeOf, isLoginDenied, NoResponse } from './session.ts';
 
 /** A monitor waits no longer for the commit. The next one sees whether it has succeeded. */
 const commitWaitMs = 1000;
@@ -15,7 +15,7 @@ const increment = (id: number): string =>
   `${withoutLockWaits} UPDATE ${checkTable.name} SET checks = checks + 1 WHERE id = ${id}`;
 
 const isDenied = (error: unknown): boolean =>
-  ['ER_ACCESS_DENIED_ERROR', 'ER_TABLEACCESS_DENIED_ERROR', 'ER_DBACCESS_DENIED_ERROR'].includes(String(codeOf(error)));
+  isLoginDenied(error) || ['ER_TABLEACCESS_DENIED_ERROR', 'ER_DBACCESS_DENIED_ERROR'].includes(String(codeOf(error)));
 
 /** Why no commit has succeeded yet, and whether that may be temporary. */
 interface Obstacle {

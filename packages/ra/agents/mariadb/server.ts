@@ -5,7 +5,7 @@ import { describeProcesses } from '@systole/linux/processes/living-processes';
 import { readCredentials } from '../../drivers/replication/credentials.ts';
 import { fullDisk, type Instance, messageOf, readOwnedFile } from '../../drivers/replication/instance.ts';
 import { accounts, passwordFor } from './accounts.ts';
-import { codeOf, NoResponse, type Row, Session, type Values } from './session.ts';
+import { codeOf, isLoginDenied, NoResponse, type Row, Session, type Values } from './session.ts';
 import type { Layout, Settings } from './settings.ts';
 
 /** Another server that is slower than this does not count as a standby. Commits may be waiting for that verdict. */
@@ -146,7 +146,7 @@ export class MariadbServer implements Disposable {
     if (error instanceof NoResponse) return `MariaDB does not respond within ${this.settings.responseMs / 1000} s`;
     if (codeOf(error) === 'ER_CON_COUNT_ERROR')
       return 'MariaDB refuses new connections, because it has reached max_connections; look for a client that leaks them';
-    if (codeOf(error) === 'ER_ACCESS_DENIED_ERROR')
+    if (isLoginDenied(error))
       return `MariaDB rejects the account ${accounts.agent}; restart the server to create it again`;
     return `MariaDB refuses queries: ${messageOf(error)}`;
   }

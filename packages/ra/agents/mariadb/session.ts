@@ -27,6 +27,10 @@ export class NoResponse extends Error {}
 
 export const codeOf = (error: unknown): unknown => (error instanceof Error && 'code' in error ? error.code : undefined);
 
+/** The server answers an unknown account like one of the existing ones, which may authenticate without a password. */
+export const isLoginDenied = (error: unknown): boolean =>
+  ['ER_ACCESS_DENIED_ERROR', 'ER_ACCESS_DENIED_NO_PASSWORD_ERROR'].includes(String(codeOf(error)));
+
 /** Whether the server itself has sent this error, and therefore works. */
 export const isRefusal = (error: unknown): boolean => error instanceof Error && 'sqlMessage' in error;
 

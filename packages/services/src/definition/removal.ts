@@ -1,5 +1,12 @@
 /** Plans `service remove`. */
-import { type Cib, type Configuration, copyKeepersOf, diff, type ServiceParts, servicesOfConfiguration } from '@systole/cib';
+import {
+  type Cib,
+  type Configuration,
+  copyKeepersOf,
+  diff,
+  type ServiceParts,
+  servicesOfConfiguration,
+} from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
 import { setRole } from '@systole/language/edits/resource-meta';
 import { operationTimeouts } from '../parts.ts';

@@ -18,7 +18,11 @@ export function withOnlyLastPrimary(cib: Cib, { resource, nodes }: RemovedDataba
   if (primary === undefined || cib.status.copies === undefined) return cib;
   const standbys = currentCopies(record).filter((node) => node !== primary);
   if (copyKeepersOf(cib.configuration).get(resource) === 'assignment')
-    return withCopyRecord(cib, resource, standbys.reduce((before, node) => withCopyState(before, node, 'outdated'), record));
+    return withCopyRecord(
+      cib,
+      resource,
+      standbys.reduce((before, node) => withCopyState(before, node, 'outdated'), record),
+    );
   // An operator's choice of an outdated copy replaces all others anyway.
   if (record.copies[primary] !== 'primary') return cib;
   const { voters: _voters, ...details } = record.details;
