@@ -88,6 +88,12 @@ describe('without a primary', () => {
   ] as const)('a server that %s has a score and a reason', async ([, fields, files, expected]) => {
     expect(vote(await monitored(fields, files))).toMatch(expected);
   });
+
+  test('a suggested command names the service, if the database has one', async () => {
+    const node = await monitored({}, {});
+    await node.act('monitor', { systole_service: 'cache' });
+    expect(vote(node)).toMatch(/ service promote cache b$/u);
+  });
 });
 
 describe('with a primary', () => {

@@ -87,6 +87,12 @@ test.for([
   },
 );
 
+test("the agent of a database gets its service's name, for the commands that it suggests", () => {
+  const { actions } = schedule(policyInput(inStandby('n1'), true), present).transition;
+  const own = actions.filter(({ operation, resource = '' }) => operation === 'monitor' && resource.startsWith('pgsql'));
+  expect(new Set(own.map(({ meta }) => meta['systole_service']))).toEqual(new Set(['database']));
+});
+
 test('a database is promoted, and only a volume is mounted', () => {
   const promotion = (resource: string): string => describeAction({ operation: 'promote', resource, node: 'n2' }, names);
   expect(promotion('pgsql')).toBe("promotion of database's PostgreSQL on n2");

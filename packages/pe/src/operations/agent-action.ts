@@ -10,6 +10,7 @@ import {
   mustRunOnce,
   parseDateTime,
   replicaMeta,
+  serviceMetaName,
   standbyRevisionMeta,
   statelessName,
   traitsOf,
@@ -216,6 +217,9 @@ function addResourceMeta(instance: PrimitiveInstance, meta: Record<string, strin
   meta['globally_unique'] = String(clone.isUnique);
   meta['notify'] = String(clone.notifies);
   if (!clone.isPromotable) return;
+  // The agent of a database suggests commands that name its service.
+  const service = traitsOf(agent).database && clone.meta.get(serviceMetaName);
+  if (service !== undefined) meta['systole_service'] = service;
   meta['promoted_max'] = meta['master_max'] = String(clone.promotedMax);
   meta['promoted_node_max'] = meta['master_node_max'] = String(clone.promotedNodeMax);
 }

@@ -71,7 +71,7 @@ rescue_unarchived_wal() {
 		spool_files "$unarchived" 2>"$run_dir/rebuild" || { report_failure 'cannot keep the WAL that is not archived yet' && return 1; }
 	elif ! archive_files "$data/pg_wal" "$unarchived" && [ "$own_status" != REJOIN ]; then
 		report_broken "$self has WAL that is not archived yet, and too little free disk space to keep it; fix archive_command (see $logfile), \
-or run \"systole service rejoin $name $self\" to discard it"
+or run \"systole service rejoin $service $self\" to discard it"
 		return 1
 	fi
 }

@@ -110,7 +110,7 @@ is_damaged() {
 
 # Prints the loss and its remedy.
 database_loss() {
-	{ has_lost_database || has_lost_file; } && echo "$damage; check its disk, then run \"systole service rejoin $name $self\""
+	{ has_lost_database || has_lost_file; } && echo "$damage; check its disk, then run \"systole service rejoin $service $self\""
 }
 
 # Records a new loss. Fails if this standby is damaged. It then stops streaming, so the primary excludes it and continues alone.

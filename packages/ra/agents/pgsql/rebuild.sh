@@ -160,7 +160,7 @@ make_room() {
 	measure_room
 	decide_copy "$own_status" "$room"
 	shortage="there is too little free disk space for a copy from $peer"
-	remedy="free some space, or run \"systole service rejoin $name $self\" to delete the old data first"
+	remedy="free some space, or run \"systole service rejoin $service $self\" to delete the old data first"
 	case $verdict in
 	beside) return 0 ;;
 	no-room) clear_flag no-room && abandon_copy 60 "$shortage, even without the old data; it needs $((copy_kib / 1024)) MiB" ;;
@@ -185,7 +185,7 @@ has_copies_left() {
 	copies=$(grep -scxF "$own_status" "$run_dir/copies")
 	[ "${copies:-0}" -ge "$copies_max" ] || return 0
 	read -r _ last_failure 2>/dev/null <"$run_dir/copy-after" || last_failure=$1
-	remedy="\"systole service rejoin $name $self\""
+	remedy="\"systole service rejoin $service $self\""
 	[ "$own_status" != REJOIN ] || remedy="\"systole node standby $self\" and \"systole node online $self\""
 	report_broken "copying has stopped after $copies_max attempts: $last_failure; fix that, then run $remedy"
 	return 1

@@ -13,7 +13,7 @@ report_broken() {
 }
 
 report_held() {
-	report_replication broken '' "$1; save what you need from it, then run \"systole service rejoin $name $self\""
+	report_replication broken '' "$1; save what you need from it, then run \"systole service rejoin $service $self\""
 }
 
 # report_failure TEXT: adds the last error that a step has written to $run_dir/rebuild.
@@ -65,7 +65,7 @@ report_no_primary() {
 	elif has_usable_data && ! is_marked rewound; then
 		select_current "$others" || current=$peer
 		case $current in *' '*) lost="$(in_words "$current" and) are" ;; *) lost="$current is" ;; esac
-		report_broken "there is no primary, and $self is not promoted because $obstacle; if $lost lost permanently, run \"systole service promote $name $self\""
+		report_broken "there is no primary, and $self is not promoted because $obstacle; if $lost lost permanently, run \"systole service promote $service $self\""
 	else
 		report_broken "there is no primary, and $obstacle"
 	fi
@@ -192,7 +192,7 @@ elect_first_primary() {
 	case $verdict in
 	wait) report_replication catching-up '' "waiting for $node, to choose the first primary" ;;
 	missing) report_broken "$data has no database" ;;
-	different) report_broken "$self and $node have different databases; choose one with \"systole service promote $name NODE\"" ;;
+	different) report_broken "$self and $node have different databases; choose one with \"systole service promote $service NODE\"" ;;
 	win) reset_record && set_status "$self" LATEST && update_score ;;
 	esac
 }
@@ -221,7 +221,7 @@ agent_follow() {
 	enter_cgroup
 	check_directories
 	if [ "$storage_state" = unmounted ] && { is_marked replacing || ! read_statuses || [ "$own_status" != REJOIN ]; }; then
-		report_broken "$storage_problem; mount it, or if that disk is lost, run \"systole service rejoin $name $self\""
+		report_broken "$storage_problem; mount it, or if that disk is lost, run \"systole service rejoin $service $self\""
 		return
 	fi
 	! is_marked replacing || swap_in_copy || return

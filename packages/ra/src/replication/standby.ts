@@ -96,7 +96,7 @@ export function objectionIn(member: Member, view: View, isForced: boolean): Obje
 }
 
 function describe(member: Member, view: View, { text, awaits, newer }: Objection): string {
-  const override = `systole service promote ${member.resource} ${member.self}`;
+  const override = `systole service promote ${member.meta['systole_service'] || member.resource} ${member.self}`;
   if (awaits === 'election') return `catching-up: ${text}`;
   if (awaits === 'servers')
     return `catching-up: ${text}. If fewer nodes run the database, set clone-max. To use this server's data, run: ${override}`;

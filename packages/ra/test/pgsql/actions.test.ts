@@ -406,6 +406,13 @@ describe('database directories', () => {
     ['base/16400', {}],
   ] as const;
 
+  test('a suggested command names the service, if the database has one', () => {
+    const machine = withDatabase();
+    machine.remove('data/base/16400');
+    machine.act('monitor', { CRM_meta_systole_service: 'shop' });
+    expect(machine.report).toContain('run "systole service rejoin shop n1"');
+  });
+
   test.for(losses)('a standby that loses %s stops streaming, and waits for a rejoin', ([path, state]) => {
     const machine = withDatabase();
     machine.remove(`data/${path}`);

@@ -26,7 +26,7 @@ const reportMs = 20_000;
 /** Retries of other services can keep the cluster busy indefinitely. */
 const settleMs = 15_000;
 
-/** An agent knows only its primitive, so its advice has that name. */
+/** The advice of an agent names its primitive, unless a `service` command has marked the clone. */
 async function databaseNamed(context: Context, name: string): Promise<RecordedDatabase | undefined> {
   const { configuration } = await liveCib(context);
   return recordedDatabases(configuration).find((one) => one.name === name || one.resource === name);
