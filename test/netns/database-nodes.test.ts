@@ -209,8 +209,9 @@ async function replacement(site: Site): Promise<void> {
     'n2',
     `${install}; systole cluster join ${token} --address ${own}
     grep -q ^timing /etc/systole/systole.yaml || echo 'timing: { profile: wan }' >>/etc/systole/systole.yaml
-    systole cluster start; systole cluster wait_for_startup; systole node online n2`,
+    systole cluster start; systole cluster wait_for_startup`,
   );
+  expect(await cluster.sh('n2', 'systole node online n2 2>&1')).not.toMatch(/is missing|differs|but not on/u);
   await site.each(async (kind) => {
     await site.hasStandby(kind, 'n2');
     expect(await site.sh(kind, 'n2', databases[kind].setting)).toBe('123');

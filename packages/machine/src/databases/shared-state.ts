@@ -1,8 +1,10 @@
 /** The file in which a node keeps a database's configuration and credentials until it has installed them. A restore writes it too. */
-import { rmSync } from 'node:fs';
-import { basename } from 'node:path';
+import { existsSync, rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { readIfPresent } from '@systole/linux/system/optional-file';
 import { replaceFile } from '@systole/linux/system/replace-file';
+import type { Preparation } from '@systole/procedures/preparation-task';
+import { credentialFiles } from '@systole/ra/credentials';
 import type { SharedState } from './node-driver.ts';
 
 const ending = '.database.json';
@@ -26,3 +28,10 @@ export const storeSharedState = (resource: string, state: SharedState): Promise<
   replaceFile(sharedStatePath(resource), JSON.stringify(state), 0o600);
 
 export const removeSharedState = (resource: string): void => rmSync(sharedStatePath(resource), { force: true });
+
+/** Whether this node installs the database's configuration before it starts the server. A new node has no credentials yet. */
+export function awaitsConfiguration({ resource, parameters }: Pick<Preparation, 'resource' | 'parameters'>): boolean {
+  const { credentials } = parameters;
+  const isNew = credentials !== undefined && !existsSync(join(credentials, credentialFiles.password));
+  return isNew || existsSync(sharedStatePath(resource));
+}

@@ -9,9 +9,11 @@ import type { Present } from '@systole/diagnostics/decision/plan';
 import type { ProcessEnded } from '@systole/kernel';
 import type { Launch } from '@systole/linux/processes/launch';
 import { ProcessRunner } from '@systole/linux/processes/process-runner';
+import { awaitsConfiguration } from '@systole/machine/databases/shared-state';
 import { type DigestCache, FileScan } from '@systole/machine/survey/file-facts';
 import { configuredServices, mountedDirectories } from '@systole/machine/units/configured-services';
 import { checkOutputPath } from '@systole/ra';
+import { preparedDatabases } from '@systole/services/preparation';
 import { quotingOutput, referringToOutput } from '@systole/status/standby/check-output';
 import { checksOn, type ConfiguredCheck } from '@systole/status/standby/configured-checks';
 import { sharedRuns } from '../runtime/shared-runs.ts';
@@ -113,7 +115,8 @@ export class LocalStandbyChecks {
     for (const check of checksOn(self, cib(), present())) {
       const { command, isHotStandby = false, paths, excluded = [], ...result } = check;
       this.#current = { check, since: performance.now() };
-      if (paths !== undefined) results.push({ ...result, ...(await filesOf(scan, paths, excluded)) });
+      if (paths !== undefined && !this.#willInstallFiles(check))
+        results.push({ ...result, ...(await filesOf(scan, paths, excluded)) });
       if (command === undefined || (result.isRunning && !isHotStandby)) continue;
       if (!failures.has(command)) failures.set(command, await this.#failureOf(command));
       const failure = failures.get(command);
@@ -126,6 +129,12 @@ export class LocalStandbyChecks {
     this.#digests = scan.digests;
     this.#latest = { keyId: key.id, results };
     return this.#latest;
+  }
+
+  /** The files of a database are compared only once the node has installed them. */
+  #willInstallFiles({ primitives, isRunning }: ConfiguredCheck): boolean {
+    const databases = isRunning ? [] : preparedDatabases(this.#parts.cib().configuration);
+    return databases.some((one) => primitives.includes(one.resource) && awaitsConfiguration(one));
   }
 
   /** Keeps the output on this node, and returns a description that may be published. */

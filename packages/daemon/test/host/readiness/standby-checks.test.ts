@@ -16,6 +16,7 @@ import { dirname, join } from 'node:path';
 import type { StandbyReport } from '@systole/api';
 import { launchByFork } from '@systole/linux/processes/launch';
 import { fileBytesMax, filesMax } from '@systole/machine/survey/file-facts';
+import { credentialFiles } from '@systole/ra/credentials';
 import { compareReports, deploymentMs } from '@systole/status/standby/compare-reports';
 import { withoutLongestFileList } from '@systole/status/standby/shorten-report';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -47,6 +48,19 @@ function check(self: string, meta: string, more: readonly string[] = [], keyByte
 
 describe('standby-files', () => {
   const files = (node: string, keyByte = 1) => check(node, `standby-files=${at('conf')}/`, [], keyByte);
+  test('of a database are not compared on a new node, which installs them before its first start', async () => {
+    const database = [
+      `primitive db-server ocf:systole:redis params credentials=${at('credentials')} meta standby-files=${at('conf')}`,
+      'clone db db-server meta promotable=true notify=true target-role=Stopped',
+    ];
+    const compared = async () =>
+      (await check('n2', 'priority=0', database)).results.map(({ primitives }) => primitives);
+    expect(await compared()).toEqual([]);
+    mkdirSync(at('credentials'));
+    writeFileSync(join(at('credentials'), credentialFiles.password), 'secret');
+    expect(await compared()).toEqual([['db-server']]);
+  });
+
   /** The same directory stands for n1 before the change, and for n2 after it. */
   async function reportsAround(change: () => void): Promise<ReadonlyMap<string, StandbyReport>> {
     const active = await files('n1');
