@@ -4,7 +4,9 @@ import type { StatusReport } from '@systole/api';
 import { replicationLabel } from '@systole/api/resource-rows';
 import { type Cib, declaredSoleCopy, nodeFacts, withCopiesInStatus, withSoleCopy } from '@systole/cib';
 import { lost as markLost } from '@systole/crm';
+import { needsIn } from '@systole/diagnostics/decision/dependencies';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
+import { noFacts } from '@systole/diagnostics/findings/facts';
 import {
   repairedCopyNotes,
   replicaFindings,
@@ -204,8 +206,11 @@ test.for([
 ] as const)('without its peer, a copy that reports %j is an outage with one next step', ([report, holder, next]) => {
   const status = statusOf(copies(undefined, report, holder));
   const nodes = status.nodes.map((one) => (one.name === 'n1' ? { ...one, state: 'offline' as const } : one));
-  const [incident] = incidentsOf({ ...status, nodes }, present.now);
+  const facts = { ...noFacts, needs: needsIn(base.configuration) };
+  const [incident, ...others] = incidentsOf({ ...status, nodes }, present.now, facts);
   expect(incident).toMatchObject({ level: 'down', next: expect.stringMatching(next) as string });
+  expect(incident?.reason).toBe('n1 is offline, and may have the newest data');
+  expect(others).toEqual([]);
 });
 
 test.for([

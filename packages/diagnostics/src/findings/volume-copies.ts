@@ -134,6 +134,15 @@ export const volumeFindings = (cib: Cib): readonly StatusFinding[] => [
   ]),
 ];
 
+/** A sentence about what a copy can do if its peer does not return. */
+export function adviceWithoutPeer({ node, replication }: VolumeCopy): string {
+  const { service, peer } = replication.volume;
+  const contents = copyContents(replication);
+  if (contents === 'part') return `The copy on ${node} is incomplete, and cannot be promoted`;
+  if (contents !== 'all') return `Also ${volumeCopyAdvice({ node, replication })}`;
+  return `If the data on ${peer} is lost permanently, continue with the copy on ${node}, without the writes that it has missed: ${sh`systole service promote ${service} ${node}`}`;
+}
+
 /**
  * For a volume without a primary. A forced promotion loses data, so it is offered only if the peer is offline or its disk has failed.
  *
@@ -153,11 +162,7 @@ export function volumePromotionAdvice(
     ? `start the volume on ${peer}, which may have newer data; to see why it does not run: ${sh`systole explain ${service}`}`
     : `bring back ${peer}, which may have newer data`;
   const restore = other === undefined ? start : volumeCopyAdvice(other);
-  if (complete === undefined)
-    return copyContents(replication) === 'part'
-      ? `${restore}. The copy on ${node} is incomplete, and cannot be promoted`
-      : `${restore}. Also ${volumeCopyAdvice({ node, replication })}`;
-  if (isOnline && (other === undefined || !hasDiskFailed(other.replication)))
+  if (complete !== undefined && isOnline && (other === undefined || !hasDiskFailed(other.replication)))
     return `${restore}. If the data on ${peer} turns out to be lost, see docs/how-to/repair-a-volume.md`;
-  return `${restore}. If the data on ${peer} is lost permanently, continue with the copy on ${node}, without the writes that it has missed: ${sh`systole service promote ${service} ${node}`}`;
+  return `${restore}. ${adviceWithoutPeer({ node, replication })}`;
 }
