@@ -333,7 +333,7 @@ describe.for(ways)('the console, by %s', { ...skipIf(unmet, notHere), timeout: 4
       .filter({ hasText: /n1 .*lost/ })
       .first();
     await root.use(failover.getByRole('button').first());
-    await failover.getByRole('row', { name: /^Fencing .* by power/ }).waitFor();
+    await failover.getByRole('row', { name: /^Fencing .* by the device power/ }).waitFor();
     expect(await failover.innerText()).toContain(durationOf(to - from));
     await isAccessible('timeline');
     await root.navigate('Availability');

@@ -64,7 +64,7 @@ describe('a cluster whose fence devices cannot be trusted', skipIf(notHere), () 
     });
     const lie = `reported success, but ${deaf.first} is still responding`;
     expect(deaf.history).toMatch(new RegExp(`reboot +${deaf.first} +ok +power2 .*failed attempt: power1: ${lie}`));
-    expect(deaf.status).toContain(`${deaf.first} was fenced by power2`);
+    expect(deaf.status).toContain(`${deaf.first} was fenced by the device power2`);
     expect(deaf.status).toContain(lie);
 
     const stopped = await strike('dies', (node) => lab.signalDaemon(node, 'STOP'));

@@ -107,7 +107,8 @@ describe('the unmodified fence_ipmilan', skipIf(reason), () => {
       await boards.delayPowerOn('n3', Infinity);
       await lab.network.cut('n3');
       await shows(cluster, 'n1', 'status', /waiting for power-n3 to power it on/);
-      const [, executor = ''] = /by power-n3 from (\w+)/.exec(lab.log.map(({ msg }) => msg).join('\n')) ?? [];
+      const [, executor = ''] =
+        /by the device power-n3 from (\w+)/.exec(lab.log.map(({ msg }) => msg).join('\n')) ?? [];
       await lab.powerOff(executor);
       await lab.network.unblock();
       await boards.delayPowerOn('n3', 0);

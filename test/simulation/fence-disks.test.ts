@@ -20,7 +20,7 @@ describe('a node is fenced through a disk', () => {
     const lines = transcript.lines(0, 20_000).join('\n');
     expect(violation).toBeUndefined();
     expect(lines).toMatch(/n2 .*power off: n[13] wrote "reset" to disk1/);
-    expect(lines).toMatch(/n2 was fenced \(reboot\) by disks/);
+    expect(lines).toMatch(/n2 was fenced \(reboot\) by the device disks/);
   });
 
   test.for([
@@ -37,7 +37,7 @@ describe('a node is fenced through a disk', () => {
     const lines = transcript.lines(0, 25_000).join('\n');
     expect(violation).toBeUndefined();
     expect(lines).toMatch(/n2 .*power off: watchdog timeout/);
-    expect(lines).toMatch(/n2 was fenced \(reboot\) by disks/);
+    expect(lines).toMatch(/n2 was fenced \(reboot\) by the device disks/);
   });
 
   test('only if the message can be written, and nothing is recovered until then', () => {

@@ -6,6 +6,7 @@ import type { ResourceNames } from '@systole/api/resource-names';
 import { leadsToFencing, notedCause } from '@systole/crm';
 import { type Cib, commandFor, fencingFailures, plainIds, reachabilityIn, whyNotFenced } from '@systole/cib';
 import {
+  byDevices,
   confirmedManually,
   declaredDown,
   defined,
@@ -231,8 +232,7 @@ function lineOf(event: NotifiableEvent, { cib, hasQuorum, incidentOf, names = pl
       const cause = notedCause(cib, node, startedAt);
       const because = cause === undefined ? '' : `, because ${cause}`;
       if (state === 'ok') {
-        const by = devices.length === 0 ? '' : ` by ${devices.join(', ')}`;
-        const what = isOnlyByWatchdog(devices) ? declaredDown : `fenced (${action})${by}`;
+        const what = isOnlyByWatchdog(devices) ? declaredDown : `fenced (${action})${byDevices(devices)}`;
         return {
           level: 'warning',
           text: devices.includes(confirmedManually)

@@ -50,7 +50,7 @@ export const nginxFailureRows = (at: number): readonly FailureRow[] => [
 const nodeFailure = (at: number) =>
   finding('node.offline', 'warning', 'node n3 is offline', {
     since: at,
-    cause: 'it was fenced by ipmi',
+    cause: 'it was fenced by the device ipmi',
     advice: 'power it on, or start its daemon: systole cluster start',
     about: { node: 'n3' },
     cures: [
@@ -336,7 +336,7 @@ function loadHistory(
       return { resource: name, since, percent: 100 * (1 - downMs / (now - since)), downMs, outages };
     }),
   };
-  const fenced = 'n3 was fenced (off) by ipmi from n2';
+  const fenced = 'n3 was fenced (off) by the device ipmi from n2';
   const phases = failover(0).phases.map((phase) => ({
     ...phase,
     text:

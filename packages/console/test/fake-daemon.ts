@@ -133,7 +133,7 @@ export const failover = (from: number, more: Partial<Failover> = {}): Failover =
   phases: [
     { name: 'detect', ms: 350, text: 'until the other nodes agreed that n1 was lost' },
     { name: 'decide', ms: 20, text: 'until the first action began' },
-    { name: 'fence', ms: 7930, text: 'n1 was fenced (off) by power1 from n2' },
+    { name: 'fence', ms: 7930, text: 'n1 was fenced (off) by the device power1 from n2' },
     { name: 'start', ms: 1500, text: 'address 0.1s, www 1.4s' },
   ],
   outages: [

@@ -35,5 +35,6 @@ export * from './shell-quote.ts';
 export * from './step-context.ts';
 export * from './time-zone.ts';
 export * from './timer-table.ts';
+export { byDevices } from './fence-devices.ts';
 export { declaredDown, isOnlyByWatchdog, returnedEarly, watchdogDevice } from './watchdog-fencing.ts';
 export { confirmedManually } from './manual-confirmation.ts';

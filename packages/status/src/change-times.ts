@@ -6,7 +6,7 @@ import { resourceIdOf } from '@systole/cib';
 import { forcedStopOf } from '@systole/diagnostics/outcome/killed-programs';
 import { silenceOf } from '@systole/diagnostics/history/logged-outages';
 import type { Departure, FindingFacts } from '@systole/diagnostics/findings/facts';
-import { confirmedManually, declaredDown, defined, isOnlyByWatchdog } from '@systole/kernel';
+import { byDevices, confirmedManually, declaredDown, defined, isOnlyByWatchdog } from '@systole/kernel';
 import type { EventRow, FailureRow, ForcedStop } from '@systole/api';
 
 /** Maximum number of resources tracked. The least recently updated are evicted. */
@@ -102,8 +102,7 @@ export class ChangeTimes {
       case 'node.fenced': {
         const since = this.#departures.get(node)?.at ?? at;
         const devices = Array.isArray(fields['devices']) ? fields['devices'].map(String) : [];
-        const by = devices.length === 0 ? '' : ` by ${devices.join(', ')}`;
-        const what = isOnlyByWatchdog(devices) ? declaredDown : `fenced${by}`;
+        const what = isOnlyByWatchdog(devices) ? declaredDown : `fenced${byDevices(devices)}`;
         this.#departures.set(node, {
           at: since,
           text: devices.includes(confirmedManually) ? 'an operator confirmed that it is down' : `it was ${what}`,

@@ -72,7 +72,7 @@ test('an absent node is dated from its last heartbeat, until it returns', () => 
     isLost: true,
   });
   tell(row(9000, 'node.fenced', { node: 'n2', devices: ['power1'] }));
-  expect(beginnings.facts.departures.get('n2')).toEqual({ at: 650, text: 'it was fenced by power1' });
+  expect(beginnings.facts.departures.get('n2')).toEqual({ at: 650, text: 'it was fenced by the device power1' });
   tell(row(10_000, 'node.joined', { node: 'n2' }));
   expect(beginnings.facts.departures.size).toBe(0);
 });

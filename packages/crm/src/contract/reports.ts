@@ -1,6 +1,13 @@
 /** Events for the log and the timeline, each with a human-readable text and structured fields. */
 import { type Cib, formatVersion, isForcedStop, isReloadRecord, type ResourceNames, touchesCopies } from '@systole/cib';
-import { confirmedManually, declaredDown, describeOutcome, isOnlyByWatchdog, type Report } from '@systole/kernel';
+import {
+  byDevices,
+  confirmedManually,
+  declaredDown,
+  describeOutcome,
+  isOnlyByWatchdog,
+  type Report,
+} from '@systole/kernel';
 import type { DepartedMember } from './contract.ts';
 import type { ChangeMessage, Fenced, ResultMessage } from './messages.ts';
 
@@ -99,13 +106,12 @@ export function ranTwice(
 }
 
 export function nodeFenced({ target, action, devices, executor }: Fenced): Report {
-  const by = devices.length === 0 ? '' : ` by ${devices.join(', ')}`;
   const what = action === 'on' ? 'powered on or unfenced' : `fenced (${action})`;
   const text = devices.includes(confirmedManually)
     ? `an operator confirmed that ${target} is down`
     : isOnlyByWatchdog(devices)
       ? `${target} was ${declaredDown}`
-      : `${target} was ${what}${by}${executor === undefined ? '' : ` from ${executor}`}`;
+      : `${target} was ${what}${byDevices(devices)}${executor === undefined ? '' : ` from ${executor}`}`;
   return report('warn', 'node.fenced', text, { node: target, action, devices });
 }
 

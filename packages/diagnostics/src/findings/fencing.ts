@@ -1,6 +1,6 @@
 /** Findings about fencing that is pending, has failed or has recently completed. */
 import type { FencingRow, NodeRow, StatusReport, StatusFinding } from '@systole/api';
-import { confirmedManually, declaredDown, isOnlyByWatchdog, sh } from '@systole/kernel';
+import { byDevices, confirmedManually, declaredDown, isOnlyByWatchdog, sh } from '@systole/kernel';
 import { formatSpan, formatTime } from '../text/time.ts';
 import { certainlyOff, fenceAgain, fenceNow, forgetFencing, testDevice } from '@systole/language/edits/remedies';
 import type { FindingFacts } from './facts.ts';
@@ -201,7 +201,7 @@ export function fencingFindings(report: StatusReport, now: number, facts: Findin
           level: 'warning',
           text: devices.includes(confirmedManually)
             ? `an operator confirmed that ${target} is down`
-            : `${target} was ${isOnlyByWatchdog(devices) ? declaredDown : `fenced by ${devices.join(', ')}`}`,
+            : `${target} was ${isOnlyByWatchdog(devices) ? declaredDown : `fenced${byDevices(devices)}`}`,
           cause: `${cause === undefined ? '' : `${cause}; `}after failed attempts: ${setbacks.join('; ')}`,
           advice: 'repair the failed device; the next fencing operation may depend on it',
           cures: [...(suspects.length === 1 ? suspects.map(testDevice) : []), forgetFencing(target)],

@@ -1,6 +1,6 @@
 /** One incident for each node that is missing or being fenced, with its services and the progress of its fencing. */
 import type { Incident, NodeRow, StatusFinding } from '@systole/api';
-import { diagnosticText, isOnlyByWatchdog } from '@systole/kernel';
+import { byDevices, diagnosticText, isOnlyByWatchdog } from '@systole/kernel';
 import { certainlyOff } from '@systole/language/edits/remedies';
 import { isKnownAlive } from '../findings/fencing.ts';
 import { formatTime } from '../text/time.ts';
@@ -135,7 +135,7 @@ function progressOf({ name, graceLeftMs }: NodeRow, absence: StatusFinding, { re
     return graceLeftMs === undefined
       ? instruction(`${absence.cause ?? 'it has not been fenced'}.`)
       : `It may only be paused, so it has until ${clock(now + graceLeftMs)} to return (fencing-grace).`;
-  const by = pending.devices.length === 0 ? '' : ` by ${inWords(pending.devices)}`;
+  const by = byDevices(pending.devices);
   return pending.actsFrom !== undefined && pending.actsFrom > now
     ? `${name} will be fenced${by} at ${clock(pending.actsFrom)}, after the configured delay.`
     : `${name} is being fenced${by}.`;

@@ -169,10 +169,10 @@ describe('the status', () => {
   test('names the attempts that failed before a device fenced the node', () => {
     const done = fencing({ state: 'ok', endedAt: now - 60_000, devices: ['p2'], setbacks: ['p1: no answer'] });
     expect(output({ fencing: [done] })).toMatch(
-      /warning: n2 was fenced by p2: the stop of db failed: timed out; after failed attempts: p1: no answer/,
+      /warning: n2 was fenced by the device p2: the stop of db failed: timed out; after failed attempts: p1: no answer/,
     );
     const { cause: _cause, ...unexplained } = done;
-    expect(output({ fencing: [unexplained] })).toMatch(/by p2: after failed attempts: p1/);
+    expect(output({ fencing: [unexplained] })).toMatch(/by the device p2: after failed attempts: p1/);
   });
 
   test('names unreachable alert recipients', () => {

@@ -286,7 +286,7 @@ describe('a lost node', () => {
     expect(incident).toMatchObject({
       level: 'down',
       title: 'www is probably down',
-      details: ['n2 is being fenced by power.'],
+      details: ['n2 is being fenced by the device power.'],
     });
     expect(incident?.next).toMatch(/^No action is needed/u);
     expect(incident?.remedies).not.toEqual([]);
@@ -439,7 +439,7 @@ describe('the cause', () => {
 });
 
 test.for([
-  [{ text: 'it was fenced by power' }, true],
+  [{ text: 'it was fenced by the device power' }, true],
   [{ text: 'it shut down gracefully', isGraceful: true }, false],
 ] as const)(
   'an earlier fencing explains an absence unless the node has shut down since: %j',
