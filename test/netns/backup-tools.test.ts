@@ -2,11 +2,13 @@
 import { mkdtempSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { newKey } from '@systole/machine/backups/key-file';
+import { guarded } from '@systole/machine/backups/mariadb';
 import { ServiceBackups } from '@systole/machine/backups/operations';
 import { retainPostgresqlLog } from '@systole/machine/backups/postgresql';
-import { run, start as startProgram } from '@systole/machine/backups/programs';
+import { pipe, run, start as startProgram } from '@systole/machine/backups/programs';
 import { Repository } from '@systole/machine/backups/repository';
 import { Restic } from '@systole/machine/backups/restic';
+import { runFileSync } from '@systole/machine/system/run-file';
 import type { BackupTarget } from '@systole/procedures/backup-task';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { refuseWhileWritten } from '../../packages/cli/src/commands/backup/from-location.ts';
@@ -229,6 +231,22 @@ innodb-log-file-size=8M\\nserver-id=${ids[node]}\\n' >${node}.cnf
       await insert('b', 'lost');
       await sql('b', 'FLUSH BINARY LOGS; DO SLEEP(2); PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY');
       expect(await b.archive()).toMatchObject({ needsBackup: 'gap' });
+
+      // A backup whose output is not read must release the commits that it blocks.
+      const client = ['mariadb', `--defaults-file=${root}/b.cnf`, '--quick', '-BNe'];
+      const query = (text: string) =>
+        runFileSync('mariadb', [...client.slice(1), text])
+          .stdout.split('\n')
+          .filter(Boolean);
+      const backup = startProgram([
+        ...client,
+        'BACKUP STAGE START; BACKUP STAGE BLOCK_COMMIT; SELECT seq FROM mysql.seq_1_to_999999999',
+      ]);
+      const stalled = expect(pipe(guarded(backup, { query }), startProgram(['sleep', '300']))).rejects.toThrow(
+        'commits were waiting',
+      );
+      await expect.poll(() => backup.child.stdout.isPaused(), { timeout: 30_000 }).toBe(true);
+      await Promise.all([insert('b', 'waiting'), stalled]);
     },
   );
 

@@ -242,6 +242,34 @@ describe.for(['postgresql', 'mariadb', 'redis'] as const)('backups with %s', (ki
     await eventually(() => cluster.onAll('test ! -e /var/lib/postgresql/15/main/pg_replslot/systole_backup'));
   });
 
+  test('a failover while the location is unusable leaves no gap', options, async () => {
+    await using cluster = await open();
+    const [[name], { shared }] = [names, cluster.machines];
+    const site = new Site(cluster, [name], `${shared}/backups`);
+    await site.setUp(install, `systole backup-key ${shared}/backup.key`);
+    await site.hasStandby(name);
+    await cluster.sh('n1', `systole service move ${name} n2`);
+    await site.hasStandby(name);
+    await site.uploaded(name);
+    await cluster.configure('property fencing-action=off');
+    await cluster.sh('n1', `cd ${shared}/backups; mv services away; touch services`);
+    await site.write(name, 2);
+    await eventually(async () =>
+      expect((await site.row(name))?.problems).toContainEqual(expect.objectContaining({ kind: 'upload' })),
+    );
+    // Without its slot, the standby would recycle these segments.
+    const fill = `for i in $(seq 12); do runuser -u postgres -- ${bin}/psql -qc 'SELECT pg_current_xact_id(), pg_switch_wal()' -c CHECKPOINT; done`;
+    if (name === 'db')
+      await cluster.sh('n2', fill).then(() => cluster.sh('n1', `runuser -u postgres -- ${bin}/psql -c CHECKPOINT`));
+    await cluster.lab.powerOff('n2');
+    await site.write(name, 3);
+    await cluster.sh('n1', `cd ${shared}/backups; rm services; mv away services`);
+    await site.uploaded(name);
+    expect((await site.row(name))?.periods).toHaveLength(1);
+    const [, connect = ''] = /run as root: (.*)/u.exec(await cluster.sh('n1', `systole service restore ${name}`)) ?? [];
+    expect(await cluster.sh('n1', `${connect} ${services[name].readCopy}`)).toBe('1\n2\n3');
+  });
+
   test('the whole stack is restored on new machines from the location and the key', withServer, async () => {
     await using cluster = await open();
     const { shared } = cluster.machines;

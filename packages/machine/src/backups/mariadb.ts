@@ -38,7 +38,7 @@ const harmless =
   );
 
 /** The backup blocks commits at its end. If the location is slow just then, the backup is abandoned. */
-function guarded(backup: Started, client: MariadbClient): Started {
+export function guarded(backup: Started, client: Pick<MariadbClient, 'query'>): Started {
   const { stdout } = backup.child;
   let wasStalled = false;
   const abandoned = Promise.withResolvers<void>();
