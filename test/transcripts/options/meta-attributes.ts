@@ -4,6 +4,7 @@ import { unitServices } from '@systole/diagnostics/findings/service-units';
 import { inspectUnits } from '@systole/diagnostics/findings/unit-facts';
 import { unitHazards } from '@systole/diagnostics/findings/unit-hazards';
 import { backupTargets, heldServices } from '@systole/services/backups/targets';
+import { preparedDatabases } from '@systole/services/preparation';
 import { serviceData } from '@systole/services/state/service-data';
 import { LocalStandbyChecks } from '../../../packages/daemon/src/host/readiness/local-standby-checks.ts';
 import { configured } from '../../../packages/diagnostics/test/support.ts';
@@ -94,6 +95,14 @@ colocation tie 1000: ip shop`);
 const version = '0123456789ab';
 const startsOfWeb = (setting: string): number => cluster(web(meta(setting))).callsOf('start', 'web').length;
 
+/** What the nodes prepare for a database with this setting on its server and its clone. */
+const prepared = (setting: string) =>
+  preparedDatabases(
+    configured(
+      `primitive db ocf:systole:pgsql params node_list="n1 n2" ${meta(setting)}\nclone dbs db ${meta(`promotable=true ${setting}`)}`,
+    ),
+  )[0];
+
 export const resourceMetaEffects: Effects = {
   'health-check': effect('true', ['n3'], [], (setting) =>
     cluster(
@@ -153,6 +162,15 @@ export const resourceMetaEffects: Effects = {
     undefined,
     ['n3'],
     (setting) => configuredServices(configured(web(meta(setting)))).find(({ id }) => id === 'web')?.uncheckedOn,
+  ),
+  allow: effect('10.0.0.0/8', [], ['10.0.0.0/8'], (setting) => prepared(setting)?.allow),
+  databases: effect('shop', [], ['shop'], (setting) => prepared(setting)?.databases),
+  'systole-rotation': effect('a', undefined, 'a', (setting) => prepared(setting)?.rotation?.used),
+  'server-settings': effect('work_mem=9MB', undefined, '9MB', (setting) => prepared(setting)?.settings?.['work_mem']),
+  'read-address': effect('true', ['n2'], ['n3'], (setting) =>
+    cluster(
+      `${web()}\nprimitive reads ${service} ${meta(setting)}\nlocation there reads 1000: n2\ncolocation with inf: reads web`,
+    ).where('web'),
   ),
   backup: effect(
     '/mnt/b',
