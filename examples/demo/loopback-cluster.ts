@@ -4,34 +4,33 @@ import { once } from 'node:events';
 import { existsSync, globSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { consoleFiles } from '@systole/api';
 import { sh } from '@systole/kernel';
 import { type LogLine, type NodeStatus, readStatus } from '../../test/lab/cluster.ts';
-import { run, until } from '../../test/lab/command.ts';
+import { run } from '../../test/lab/command.ts';
 import { PowerSwitch } from '../../test/lab/power-switch.ts';
 import { root } from '../../test/support/repository.ts';
+import {
+  type ClusterOptions,
+  consolePort,
+  DemoCluster,
+  environmentOf,
+  type Invocation,
+  nodes,
+} from './demo-cluster.ts';
 import { Relay } from './relay.ts';
 
-export const nodes = ['n1', 'n2', 'n3'] as const;
-
-const consolePort = 15_417;
 const commandAgent = join(root, 'packages/ra/agents/command/command');
-const timeoutMs = 120_000;
 
-interface Options {
-  /** The directory of the executables. */
-  readonly programs: string;
-  readonly onProgress: (text: string) => void;
-  readonly onLog: (line: LogLine) => void;
+interface Options extends ClusterOptions {
   /** The cluster stays up on a busy laptop, so it must not mistake a stall for a failure. */
   readonly isSandbox?: boolean;
-  readonly hasConsole?: boolean;
 }
 
-export class LoopbackCluster {
-  readonly network = new Relay(nodes);
+export class LoopbackCluster extends DemoCluster {
+  readonly #network = new Relay(nodes);
   readonly #directory: string;
   readonly #environment: NodeJS.ProcessEnv;
   readonly #options: Options;
@@ -40,18 +39,10 @@ export class LoopbackCluster {
   readonly #processes = new Map<string, ChildProcess[]>();
 
   private constructor(directory: string, options: Options) {
+    super(options);
     this.#directory = directory;
     this.#options = options;
-    // The shell keeps its settings and history here, not in the user's home directory.
-    this.#environment = {
-      ...process.env,
-      PATH: [join(import.meta.dirname, 'bin'), options.programs, dirname(process.execPath), process.env['PATH']].join(
-        ':',
-      ),
-      HOME: directory,
-      XDG_CONFIG_HOME: directory,
-      XDG_STATE_HOME: directory,
-    };
+    this.#environment = environmentOf(options, directory);
     this.#power = new PowerSwitch(join(directory, 'power.sock'), {
       off: (node) => this.powerOff(node),
       on: (node) => this.powerOn(node),
@@ -65,31 +56,25 @@ export class LoopbackCluster {
     return new LoopbackCluster(await mkdtemp(join(tmpdir(), 'systole-demo-')), options);
   }
 
-  /** Starts all nodes, and loads `configuration` together with a fence device. */
-  async start(configuration: string): Promise<void> {
+  protected async boot(): Promise<string> {
     await run([join(this.#options.programs, 'systole'), 'key', 'generate', join(this.#directory, 'key')], {
       environment: this.#environment,
     });
     await this.#power.open();
-    await this.network.open();
+    await this.#network.open();
     await Promise.all(nodes.map((node) => this.powerOn(node)));
-    this.#options.onProgress('waiting for the daemons to form a cluster');
-    await this.waitFor(
-      'all nodes are online',
-      'n1',
-      (status) => status.nodes.filter(({ state }) => state === 'online').length === nodes.length,
-    );
-    this.#options.onProgress('loading the configuration');
-    const file = join(this.#directory, 'demo.crm');
-    const device = `primitive power stonith:fence_netns params socket=${this.#power.socketPath} op monitor interval=60s`;
-    await writeFile(file, `${device}\nproperty fencing-enabled=true\n${configuration}`);
-    await this.systole('n1', 'configure', 'load', 'update', file);
-    this.#options.onProgress('waiting for the services to start');
+    return this.#power.socketPath;
+  }
+
+  protected async file(name: string, content: string): Promise<string> {
+    const path = join(this.#directory, name);
+    await writeFile(path, content);
+    return path;
   }
 
   async close(): Promise<void> {
     await Promise.all(nodes.map((node) => this.powerOff(node)));
-    this.network.close();
+    this.#network.close();
     await this.#power.close();
     await rm(this.#directory, { recursive: true, force: true });
   }
@@ -98,7 +83,19 @@ export class LoopbackCluster {
     return nodes.filter((node) => this.#processes.has(node));
   }
 
-  /** Where the agents of a node keep their state. It is erased when the node loses power. */
+  /** The nodes share the loopback interface, so an address on it follows the service. */
+  get serviceAddress(): string {
+    return this.#network.serviceAddress;
+  }
+
+  isolate(node: string): Promise<void> {
+    return Promise.resolve(void this.#network.isolated.add(node));
+  }
+
+  reconnect(): Promise<void> {
+    return Promise.resolve(this.#network.isolated.clear());
+  }
+
   agentDirectory(node: string): string {
     return join(this.#directory, node, 'agents');
   }
@@ -110,12 +107,12 @@ export class LoopbackCluster {
     const own = join(this.#directory, node);
     const { isSandbox = false, hasConsole = false } = this.#options;
     // Browsers share cookies between the ports of one host, so each console has its own address.
-    const listen = `${this.network.addressOf(node)}:${consolePort}`;
+    const listen = `${this.#network.addressOf(node)}:${consolePort}`;
     await mkdir(this.agentDirectory(node), { recursive: true });
     // Only root can write to /var/log, and the nodes must not share their logs.
     await writeFile(join(own, 'environment'), `SYSTOLE_LOG_DIRECTORY=${join(own, 'log')}\n`);
     await writeFile(
-      this.configurationFile(node),
+      this.#configurationFile(node),
       JSON.stringify({
         cluster: 'demo',
         node,
@@ -123,7 +120,7 @@ export class LoopbackCluster {
         state: join(own, 'state'),
         run: join(own, 'run'),
         key: join(this.#directory, 'key'),
-        links: [this.network.linkOf(node)],
+        links: [this.#network.linkOf(node)],
         api: { socket: join(own, 'systole.sock') },
         environment_file: join(own, 'environment'),
         ...(isSandbox ? { timing: { profile: 'wan' } } : {}),
@@ -131,7 +128,7 @@ export class LoopbackCluster {
       }),
     );
     const env = { ...this.#environment, HA_RSCTMP: this.agentDirectory(node) };
-    const daemon = spawn(join(this.#options.programs, 'systoled'), ['--config', this.configurationFile(node)], {
+    const daemon = spawn(join(this.#options.programs, 'systoled'), ['--config', this.#configurationFile(node)], {
       stdio: ['ignore', 'pipe', 'inherit'],
       // Ctrl-C at the sandbox's prompt must not reach the nodes.
       detached: isSandbox,
@@ -182,43 +179,19 @@ export class LoopbackCluster {
     }
   }
 
-  configurationFile(node: string): string {
+  #configurationFile(node: string): string {
     return join(this.#directory, node, 'systole.yaml');
   }
 
-  /** The shell that belongs to these daemons, for another terminal. */
   shellCommand(node: string): string {
-    return sh`${join(this.#options.programs, 'systole')} --config ${this.configurationFile(node)}`;
+    return sh`${join(this.#options.programs, 'systole')} --config ${this.#configurationFile(node)}`;
   }
 
-  /** Runs the shell against a node. @throws Error if the command fails. */
-  systole(node: string, ...words: readonly string[]): Promise<string> {
-    return run([join(this.#options.programs, 'systole'), '--config', this.configurationFile(node), ...words], {
-      environment: this.#environment,
-    });
+  protected on(node: string, argv: readonly string[]): Invocation {
+    return { argv, environment: { ...this.#environment, SYSTOLE_CONFIG: this.#configurationFile(node) } };
   }
 
-  /** Runs the shell against a node, on this terminal. `words` is interpreted by `sh`, so quotes and pipes work. */
-  async interactive(node: string, words: string): Promise<void> {
-    const env = { ...this.#environment, SYSTOLE_CONFIG: this.configurationFile(node) };
-    const input = process.stdin.isTTY ? 'inherit' : 'ignore';
-    await once(spawn('sh', ['-c', `systole ${words}`], { stdio: [input, 'inherit', 'inherit'], env }), 'exit');
-  }
-
-  /** Polls the status on `node` until `select` returns a value. */
-  waitFor<T>(what: string, node: string, select: (status: NodeStatus) => T | undefined | false): Promise<T> {
-    const poll = async (): Promise<T | undefined | false> => {
-      const status = await readStatus(join(this.#directory, node, 'systole.sock'));
-      return status && select(status);
-    };
-    return until(what, poll, timeoutMs, 200);
-  }
-
-  /** Waits until the cluster is idle and a resource runs on a node other than `except`, and returns that node. */
-  nodeOf(resource: string, except?: string): Promise<string> {
-    return this.waitFor(`${resource} is running`, this.poweredOn[0] ?? 'n1', ({ resources, transition }) => {
-      const [node] = resources.find(({ id, role }) => id === resource && role === 'Started')?.nodes ?? [];
-      return transition.state === 'idle' && node !== except && node;
-    });
+  protected status(node: string): Promise<NodeStatus | undefined> {
+    return readStatus(join(this.#directory, node, 'systole.sock'));
   }
 }

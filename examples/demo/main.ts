@@ -5,13 +5,16 @@
  * Everything runs in private namespaces, unprivileged ones where the kernel allows that, and disappears when the program
  * exits. Without namespaces the cluster runs on loopback, without the floating IP address.
  *
- * With `--sandbox`, or its older name `--console`, a cluster on loopback keeps running instead.
+ * With `--sandbox`, or its older name `--console`, a cluster keeps running instead: for root on such machines, and otherwise on loopback.
  */
 import '../../test/support/require-linux.ts';
 import { spawn, spawnSync } from 'node:child_process';
+import { tmpdir } from 'node:os';
 import { parseArgs } from 'node:util';
 import { isDemoInside, namespaceFlags } from './inside.ts';
+import { LoopbackCluster } from './loopback-cluster.ts';
 import { loopbackDemo } from './loopback.ts';
+import { MachineCluster, privateDirectories } from './machine-cluster.ts';
 import { namespacesDemo } from './namespaces.ts';
 
 const { values } = parseArgs({ options: { sandbox: { type: 'boolean' }, console: { type: 'boolean' } } });
@@ -38,15 +41,24 @@ if (values.sandbox === true || values.console === true) {
 /** `systole-console` refuses to run as root. Root becomes `nobody`, or appears to in a user namespace. */
 async function sandbox(): Promise<number> {
   const { runSandbox } = await import('./sandbox.ts');
-  if (process.getuid?.() !== 0) return runSandbox(true);
-  if (spawnSync('test', ['-r', import.meta.filename], { uid: nobody, gid: nobody }).status === 0) {
-    process.setgroups?.([]);
-    process.setgid?.(nobody);
-    process.setuid?.(nobody);
-    return runSandbox(true);
-  }
+  const onLoopback = (hasConsole: boolean): Promise<number> =>
+    runSandbox((options) => LoopbackCluster.create({ ...options, isSandbox: true }), hasConsole);
+  if (process.getuid?.() !== 0) return onLoopback(true);
+  const needed = [import.meta.filename, process.execPath];
+  const isReadable = needed.every((path) => spawnSync('test', ['-r', path], { uid: nobody, gid: nobody }).status === 0);
   const flags = ['--user', `--map-user=${nobody}`, `--map-group=${nobody}`];
-  return spawnSync('unshare', [...flags, 'true']).status === 0 ? runInside(flags) : runSandbox(false);
+  const hasConsole = isReadable || spawnSync('unshare', [...flags, 'true']).status === 0;
+  const isHidden = [...needed, tmpdir()].some((path) => privateDirectories.some((one) => path.startsWith(`${one}/`)));
+  if (!isHidden && whyNoNamespaces() === undefined && spawnSync('nft', ['--version']).status === 0) {
+    const user = ['setpriv', '--reuid=systole-console', '--regid=systole-console', '--clear-groups'];
+    const unprivileged = isReadable ? user : ['unshare', ...flags];
+    return runSandbox((options) => MachineCluster.create({ ...options, unprivileged }), hasConsole);
+  }
+  if (!isReadable) return hasConsole ? runInside(flags) : onLoopback(false);
+  process.setgroups?.([]);
+  process.setgid?.(nobody);
+  process.setuid?.(nobody);
+  return onLoopback(true);
 }
 
 /** The reason why namespaces cannot be created here, or undefined if they can. */

@@ -1,4 +1,5 @@
-/** `npm run sandbox`: keeps a cluster running on loopback, with its console and a prompt for commands and faults. */
+/** `npm run sandbox`: keeps a cluster running, with its console and a prompt for commands and faults. */
+import { spawnSync } from 'node:child_process';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -6,11 +7,13 @@ import { styleText } from 'node:util';
 import type { ConsoleLink } from '@systole/api';
 import { sh } from '@systole/kernel';
 import { until } from '../../test/lab/command.ts';
-import { LoopbackCluster, nodes } from './loopback-cluster.ts';
+import { type ClusterOptions, type DemoCluster, nodes, shopPort } from './demo-cluster.ts';
 import { Narrator } from './narrator.ts';
 import { choosePrograms } from './programs.ts';
 
-const shopPort = 15_480;
+const defaults = `rsc_defaults resource-stickiness=100 self-healing=true
+property fencing-action=off
+`;
 
 const help = `Type any systole command, such as "systole status" or "systole service move web n1", or one of these:
     off NODE     cut the power of n1, n2 or n3
@@ -23,13 +26,15 @@ const help = `Type any systole command, such as "systole status" or "systole ser
     link         print a sign-in link for the console
     quit         stop the cluster and delete it`;
 
-export async function runSandbox(hasConsole: boolean): Promise<number> {
+export async function runSandbox(
+  create: (options: ClusterOptions) => Promise<DemoCluster>,
+  hasConsole: boolean,
+): Promise<number> {
   const narrator = new Narrator();
-  narrator.heading('Starting three daemons on loopback with examples/demo/shop.crm');
-  const cluster = await LoopbackCluster.create({
+  narrator.heading('Starting three nodes, a database and a web server');
+  const cluster = await create({
     programs: choosePrograms(narrator),
     onProgress: (text) => narrator.print(text),
-    isSandbox: true,
     hasConsole,
     onLog: (line) => (line['level'] !== 'info' || line.event === 'node.joined') && narrator.logLine(line),
   });
@@ -51,23 +56,26 @@ export async function runSandbox(hasConsole: boolean): Promise<number> {
 class Sandbox {
   /** While a `systole` command runs, Ctrl-C interrupts only that command. */
   isShellRunning = false;
-  readonly #cluster: LoopbackCluster;
+  readonly #cluster: DemoCluster;
   readonly #narrator: Narrator;
   readonly #hasConsole: boolean;
   #chosen: string = nodes[0];
 
-  constructor(cluster: LoopbackCluster, narrator: Narrator, hasConsole: boolean) {
+  constructor(cluster: DemoCluster, narrator: Narrator, hasConsole: boolean) {
     this.#cluster = cluster;
     this.#narrator = narrator;
     this.#hasConsole = hasConsole;
   }
 
   async run(): Promise<void> {
-    await this.#cluster.start(await readFile(join(import.meta.dirname, 'shop.crm'), 'utf8'));
-    await this.#cluster.nodeOf('db-ip');
-    const url = await this.#addShop();
+    const database = await this.#addDatabase();
+    const url = await this.#addShop(database);
     await this.#printLink();
     this.#narrator.print(`The service "web" responds at ${url}, on whichever node it runs.`);
+    if (this.#cluster.floating !== undefined)
+      this.#narrator.print(
+        'The nodes run as root. Each has its own network, /etc, /var/lib and /var/log, and shares all other files with this host.',
+      );
     this.#narrator.print(`In another terminal: ${this.#cluster.shellCommand('n1')} status\n`);
     this.#narrator.print(help);
     for await (const line of process.stdin.isTTY ? this.#typedLines() : createInterface({ input: process.stdin })) {
@@ -79,14 +87,30 @@ class Sandbox {
     await new Promise(() => undefined);
   }
 
-  /** The nodes share the loopback interface, so an address on it follows the service without a floating IP address. */
-  async #addShop(): Promise<string> {
-    const host = this.#cluster.network.serviceAddress;
-    const url = `http://${host}:${shopPort}/`;
-    const command = sh`${process.execPath} ${join(import.meta.dirname, 'shop.ts')} ${host} ${String(shopPort)}`;
-    const options = ['--command', command, '--check', url, '--no-data', '--needs', 'database'];
-    await this.#cluster.systole('n1', 'service', 'add', 'web', ...options);
-    return url;
+  /** Starts the cluster with Redis, and returns its address. Without that or a floating IP address, the database is simulated. */
+  async #addDatabase(): Promise<string | undefined> {
+    const cluster = this.#cluster;
+    const address = spawnSync('redis-server', ['--version']).status === 0 ? cluster.floating?.database : undefined;
+    if (address === undefined) {
+      this.#narrator.print('the database is simulated; as root, and with redis-server installed, it is real');
+      await cluster.start(defaults + (await readFile(join(import.meta.dirname, 'shop.crm'), 'utf8')));
+      await cluster.nodeOf('db-ip');
+    } else {
+      await cluster.start(defaults);
+      await cluster.systole('n1', 'service', 'add', 'database', '--database', 'redis', '--ip', address);
+    }
+    return address;
+  }
+
+  async #addShop(database: string | undefined): Promise<string> {
+    const { serviceAddress, floating } = this.#cluster;
+    const host = floating?.web ?? serviceAddress;
+    const program = sh`${process.execPath} ${join(import.meta.dirname, 'shop.ts')} ${host} ${String(shopPort)}`;
+    const command = database === undefined ? program : `${program} ${database}`;
+    const options = ['--command', command, '--check', `http://${host}:${shopPort}/health`, '--no-data'];
+    const address = floating === undefined ? [] : ['--ip', host];
+    await this.#cluster.systole('n1', 'service', 'add', 'web', ...options, ...address, '--needs', 'database');
+    return `http://${serviceAddress}:${shopPort}/`;
   }
 
   /** Releases the terminal after each line, so that a command can ask questions or open an editor. */
@@ -131,13 +155,13 @@ class Sandbox {
         await cluster.powerOn(node());
         return this.#narrator.print(`${node()} is booting`);
       case 'split':
-        return cluster.network.isolated.add(node());
+        return cluster.isolate(node());
       case 'heal':
-        return cluster.network.isolated.clear();
+        return cluster.reconnect();
       case 'break':
         return writeFile(mistakeOn(await cluster.nodeOf('web-server')), '');
       case 'fix':
-        return Promise.all(nodes.map((name) => rm(mistakeOn(name), { force: true })));
+        return Promise.all(cluster.poweredOn.map((name) => rm(mistakeOn(name), { force: true })));
       case 'use':
         return (this.#chosen = node());
       case 'link':

@@ -59,6 +59,13 @@ export interface Background {
   readonly ended: Promise<{ readonly code: number | null; readonly signal: NodeJS.Signals | null }>;
 }
 
+let isDetached = false;
+
+/** From now on, `start` gives each program a session of its own, so that a Ctrl-C on the terminal does not reach it. */
+export function detachPrograms(): void {
+  isDetached = true;
+}
+
 /** Starts a program that dies with this process, and passes each line of its output to a callback. */
 export function start(
   argv: readonly string[],
@@ -69,6 +76,7 @@ export function start(
   const child = spawn('setpriv', ['--pdeathsig', 'KILL', ...argv], {
     stdio: [stdin, 'pipe', 'pipe'],
     env: environment,
+    detached: isDetached,
   });
   child.stdin?.on('error', () => undefined); // the program may exit before it has read its input
   for (const stream of ['stdout', 'stderr'] as const) {

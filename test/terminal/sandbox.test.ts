@@ -1,6 +1,7 @@
 /** `npm run sandbox`, with the faults that its prompt offers, and its console. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Relay } from '../../examples/demo/relay.ts';
@@ -9,9 +10,12 @@ import { devices, Visitor } from '../lab/console-visitor.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 
-/** `type` enters lines at the prompt, and returns the output once it matches. As root, the sandbox runs as `nobody`. */
-function startSandbox() {
-  const sandbox = spawn(process.execPath, [join(root, 'examples/demo/main.ts'), '--sandbox']);
+const nobody = { uid: 65_534, gid: 65_534 };
+const isOpenToNobody = process.getuid?.() === 0 && spawnSync('test', ['-r', import.meta.filename], nobody).status === 0;
+
+/** `type` enters lines at the prompt, and returns the output once it matches. Only root gets machines. */
+function startSandbox(user: { readonly uid?: number; readonly gid?: number } = {}) {
+  const sandbox = spawn(process.execPath, [join(root, 'examples/demo/main.ts'), '--sandbox'], user);
   const exited = once(sandbox, 'exit');
   onTestFinished(async () => {
     sandbox.kill();
@@ -29,13 +33,16 @@ function startSandbox() {
 }
 
 test('the sandbox fences a node that is split off, and takes it back', { timeout: 400_000 }, async () => {
-  const { type, exited } = startSandbox();
+  const { type, exited } = startSandbox(isOpenToNobody ? nobody : {});
   const greeting = await type('', /stop the cluster and delete it/u);
   expect(greeting).not.toMatch(/quorum lost/u);
   const [, url = ''] = /responds at (\S+),/u.exec(greeting) ?? [];
   expect(await (await fetch(url)).text()).toMatch(/^The shop is served by n\d/u);
   const [, suggested = ''] = /In another terminal: (.*)/u.exec(greeting) ?? [];
-  const { stdout } = spawnSync('sh', ['-c', suggested], { encoding: 'utf8' });
+  const builtAt = () => statSync(join(root, 'dist', 'bin'), { throwIfNoEntry: false })?.ctimeMs;
+  const before = builtAt();
+  const { stdout } = spawnSync('sh', ['-c', suggested], { encoding: 'utf8', cwd: root });
+  expect(builtAt()).toBe(before);
   expect(stdout).toMatch(/Cluster demo, with quorum/u);
   expect(stdout).not.toMatch(/^(?:DOWN|ERROR|WARN)/mu);
   await type('split n4', /usage: split n1\|n2\|n3/u);
@@ -45,6 +52,35 @@ test('the sandbox fences a node that is split off, and takes it back', { timeout
   await type('quit', /^/u);
   expect(await exited).toEqual([0, null]);
 });
+
+test(
+  'for root, it has floating IP addresses outside the network of this host, and a Redis that survives a power cut',
+  { ...skipIf(needs('root', 'nft', 'nsenter', 'redis-server').unmet), timeout: 400_000 },
+  async () => {
+    const hostState = (): string =>
+      spawnSync('sh', ['-c', 'ip -brief address; ls -l /etc/redis /var/lib/redis']).stdout.toString();
+    const before = hostState();
+    const { type, exited } = startSandbox();
+    const greeting = await type('', /stop the cluster and delete it/u);
+    const [, url = ''] = /responds at (\S+),/u.exec(greeting) ?? [];
+    const [, suggested = ''] = /In another terminal: (.*)/u.exec(greeting) ?? [];
+    const visit = async (): Promise<string> => await (await fetch(url, { signal: AbortSignal.timeout(5000) })).text();
+    expect(await visit()).toMatch(/^The shop is served by n\d.\nThis is visit 1,/u);
+    const status = (): string => spawnSync('sh', ['-c', suggested], { encoding: 'utf8' }).stdout;
+    const poll = { timeout: 120_000, interval: 1000 };
+    expect(status()).toMatch(/10\.77\.0\.100/u);
+    expect(status()).not.toMatch(/^(?:DOWN|ERROR|WARN)|not verified/mu);
+    expect(hostState()).toBe(before);
+    await type('off n1', /n1 was fenced/u);
+    await vi.waitFor(async () => expect(await visit()).toMatch(/by n[23].\nThis is visit (?!1,)/u), poll);
+    await type('on n1', /n1 is a member/u);
+    await type('break', /failed/u);
+    await vi.waitFor(() => expect(status()).toContain('unknown directive "lisen"'), poll);
+    await type('quit', /^/u);
+    expect(await exited).toEqual([0, null]);
+    expect(hostState()).toBe(before);
+  },
+);
 
 test(
   'services are added, changed, deployed, run and removed in the browser, beside another sandbox',
