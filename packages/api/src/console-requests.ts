@@ -14,6 +14,9 @@ const draftLinesMax = 500;
 
 const edited = { base: Type.Optional(epoch), overwrites: Type.Optional(Type.Literal(true)) };
 
+/** In milliseconds since the Unix epoch, up to the year 9999. */
+const time = Type.Integer({ minimum: 0, maximum: Date.UTC(9999, 0) });
+
 const forced = { isForced: Type.Optional(Type.Literal(true)) };
 
 const draft = Type.Union([
@@ -39,6 +42,8 @@ const draft = Type.Union([
     ...edited,
   }),
   strictObject({ act: literals('remove', 'publish', 'run'), service: name, ...forced }),
+  strictObject({ act: Type.Literal('backup'), service: name, isTest: Type.Optional(Type.Literal(true)), ...forced }),
+  strictObject({ act: Type.Literal('restore'), service: name, at: Type.Optional(time), ...forced }),
 ]);
 
 export const consoleSchemas = {

@@ -77,7 +77,16 @@ export interface OptionField {
   readonly databases?: readonly string[];
 }
 
-export const formSections = ['Program', 'Database', 'Schedule', 'Clients', 'Data', 'Dependencies', 'Advanced'] as const;
+export const formSections = [
+  'Program',
+  'Database',
+  'Schedule',
+  'Clients',
+  'Data',
+  'Backups',
+  'Dependencies',
+  'Advanced',
+] as const;
 
 export type FormSection = (typeof formSections)[number];
 
@@ -225,6 +234,10 @@ type ServiceAction =
       /** The user's values win a conflict. */
       readonly overwrites?: true;
     }
+  /** Takes a full backup or, with `isTest`, tests a restore. */
+  | { readonly act: 'backup'; readonly service: string; readonly isTest?: true }
+  /** Replaces the service's data. `at` is in milliseconds since the Unix epoch; the default is the latest state. */
+  | { readonly act: 'restore'; readonly service: string; readonly at?: number }
   | { readonly act: 'remove' | 'publish' | 'run'; readonly service: string };
 
 export type ConsoleDraft = Draft | ServiceDraft;

@@ -61,6 +61,7 @@ export interface ServiceCommandRequest {
     | 'run'
     | 'replace-copy'
     | 'rotate-password'
+    | 'backup'
     | 'restore';
   readonly name: string;
   /** For the status and the history. */
@@ -97,6 +98,10 @@ export interface ServiceCommandRequest {
   readonly device?: string;
   /** For `restore`, which replaces the data: Unix time in milliseconds. The default is the latest state. */
   readonly at?: number;
+  /** For `restore`: the author has confirmed its preview. */
+  readonly isConfirmed?: boolean;
+  /** For `backup`: a restore test instead of a full backup. */
+  readonly isTest?: boolean;
 }
 
 export interface ServicePlanRequest {
@@ -124,6 +129,7 @@ const commandSchema = strictObject({
     'replace-copy',
     'rotate-password',
     'restart',
+    'backup',
     'restore',
   ]),
   name: word,
@@ -148,6 +154,8 @@ const commandSchema = strictObject({
   from: Type.Optional(word),
   to: Type.Optional(word),
   device: Type.Optional(word),
+  isConfirmed: flag,
+  isTest: flag,
   at: Type.Optional(Type.Integer({ minimum: 0, maximum: 8e15 })),
 });
 

@@ -23,6 +23,9 @@ export const clockOf = (at: number): string => clock.format(at);
 /** `03:07:43`. */
 export const exactTimeOf = (at: number): string => clockSeconds.format(at);
 
+/** `21 Dec 03:07:43`. */
+export const momentOf = (at: number): string => `${dateOf(at)} ${exactTimeOf(at)}`;
+
 /** `Today`, `Monday 21 December 2026`. */
 export const dayOf = (at: number, now: number): string => (isToday(at, now) ? 'Today' : weekday.format(at));
 

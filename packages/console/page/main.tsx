@@ -36,6 +36,7 @@ import { Node } from './views/node.tsx';
 import { Overview } from './views/overview.tsx';
 import { Resource } from './views/resource.tsx';
 import { Resources } from './views/resources.tsx';
+import { RestoreForm } from './views/restore-form.tsx';
 import { Service } from './views/service.tsx';
 import { ServiceCommands } from './views/service-commands.tsx';
 import { ServiceEditor } from './views/service-form.tsx';
@@ -203,6 +204,8 @@ function Page({ route, query }: PageProps): JSX.Element {
           <ServiceCommands service={query.get('name') ?? ''} />
         </DeployForm>
       );
+    case 'edit-restore':
+      return <RestoreForm key={query.get('name')} name={query.get('name') ?? ''} />;
     case 'unknown':
       return <PageHeader title="Page not found" description={<a href="/">Go to the services</a>} />;
   }

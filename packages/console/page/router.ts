@@ -11,6 +11,7 @@ const plainPages = [
   'edit',
   'edit-service',
   'edit-release',
+  'edit-restore',
 ] as const;
 
 export type Route =

@@ -8,6 +8,9 @@ const keysFor = (choices: Partial<Choices>): readonly string[] =>
 test.for<readonly [Partial<Choices>, shown: string, hidden: string]>([
   [{}, 'commands units ip check stateless', 'schedule database standby compose env disk data'],
   [{ texts: { commands: 'run' }, data: 'data' }, 'env user data disk strict', 'no-data local-data'],
+  [{ data: 'local-data' }, 'backup', 'backup-keep backup-path'],
+  [{ data: 'local-data', texts: { backup: '/mnt' } }, 'backup backup-keep backup-path', 'disk'],
+  [{ kind: 'database', texts: { database: 'redis', backup: '/mnt' } }, 'backup backup-keep', 'backup-path'],
   [{ kind: 'job' }, 'commands schedule run-timeout with', 'ip check stateless'],
   [{ kind: 'compose', texts: { commands: 'typed before' } }, 'compose engine', 'commands env'],
   [{ kind: 'database', texts: { database: 'postgresql' } }, 'ip standby allow strict', 'units server-config'],

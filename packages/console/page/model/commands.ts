@@ -32,5 +32,5 @@ export function isDestructive(draft: ConsoleDraft): boolean {
   if ('lines' in draft)
     return draft.lines.some((line) => /^(?:(?:resource|service) stop|configure delete) /.test(line));
   if (!('act' in draft)) return false;
-  return draft.act === 'remove' || draft.act === 'confirmDown' || (draft.act === 'fence' && draft.action !== 'on');
+  return ['remove', 'restore', 'confirmDown'].includes(draft.act) || (draft.act === 'fence' && draft.action !== 'on');
 }

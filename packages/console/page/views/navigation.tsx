@@ -40,14 +40,15 @@ const listedNodesMax = 8;
 
 function sectionOf(route: Route, services: readonly ServiceRow[]): string {
   if (route.page === 'resource') return services.some(({ name }) => name === route.name) ? 'overview' : 'resources';
-  if (route.page === 'edit-service' || route.page === 'edit-release') return 'overview';
+  if (route.page.startsWith('edit-')) return 'overview';
   return route.page === 'edit' ? 'configuration' : route.page;
 }
 
 export function titleOf(route: Route): string {
   if ('name' in route) return route.name;
   if (route.page === 'unknown') return 'Page not found';
-  if (route.page === 'edit-service' || route.page === 'edit-release') return pages.overview[0];
+  if (route.page === 'edit-service' || route.page === 'edit-release' || route.page === 'edit-restore')
+    return pages.overview[0];
   return pages[route.page === 'edit' ? 'configuration' : route.page][0];
 }
 

@@ -34,7 +34,8 @@ export function Job({ job }: { readonly job: JobRow }): JSX.Element {
   );
 }
 
-function Run({ run }: { readonly run: JobRow['runs'][number] }): JSX.Element {
+/** `title` says what has run, if the list has several kinds. */
+export function Run({ run, title }: { readonly run: JobRow['runs'][number]; readonly title?: string }): JSX.Element {
   const { now } = useCluster();
   const { node, user, trigger, startedAt, endedAt, result, cause } = run;
   const { tone, label } = runStyles[result ?? 'running'];
@@ -51,6 +52,7 @@ function Run({ run }: { readonly run: JobRow['runs'][number] }): JSX.Element {
     <li>
       <div class="split">
         <span>
+          {title !== undefined && `${title}: `}
           {timeOf(startedAt * 1000, now)} on {node}
         </span>
         <Badge tone={tone}>{label}</Badge>

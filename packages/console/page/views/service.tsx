@@ -1,4 +1,4 @@
-/** One service: its instances, addresses and data, what its failover waits for, its logs, and the actions on it. */
+/** One service: its instances, addresses, data and backups, what its failover waits for, its logs, and the actions on it. */
 import type { FailoverRequirements, ServiceClients, ServiceInstance, ServiceRow } from '@systole/api';
 import { describeAddresses, isRunning } from '@systole/api/service-rows';
 import { Trash2, Upload } from 'lucide';
@@ -17,6 +17,7 @@ import { Deploy } from './deploy-form.tsx';
 import { InstanceRow, RelatedLinks } from './related.tsx';
 import { MoveMenu, ResourceActions } from './resource-actions.tsx';
 import { ResourceLogs } from './resource-logs.tsx';
+import { Backups } from './service-backups.tsx';
 import { ServiceCommands } from './service-commands.tsx';
 import { Data } from './service-data.tsx';
 import { Job } from './service-jobs.tsx';
@@ -34,6 +35,7 @@ export function Service({ service }: Props): JSX.Element {
   const names = new Set([...resources, ...own.map((one) => one.name)]);
   const problems = status.incidents.filter((problem) => problem.resources.some((one) => names.has(one)));
   const offered = problems.flatMap(({ remedies }) => remedies.map(({ command }) => command));
+  const backups = status.backups?.find((one) => one.service === name);
   const placed = [...(isCloned ? addresses.slice(0, 1).map(({ resource }) => resource) : []), name];
   return (
     <>
@@ -79,6 +81,7 @@ export function Service({ service }: Props): JSX.Element {
           <Instances service={service} />
           {addresses.length > 0 && <Addresses service={service} />}
           {data !== undefined && data.storage !== 'unknown' && <Data service={service} data={data} />}
+          {backups !== undefined && <Backups backups={backups} />}
           <WhyHere isRunning={service.instances.some(isRunning)}>
             {placed.map((one) => (
               <Placement key={one} name={one} offered={offered} />

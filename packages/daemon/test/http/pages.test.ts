@@ -329,9 +329,12 @@ describe('a draft', () => {
     await page.does({ lines: setup });
     const restart = { act: 'deploy', service: 'web' };
     const runNow = { act: 'run', service: 'web' };
+    const backUp = { act: 'backup', service: 'web' };
     const drafts = [
       restart,
       runNow,
+      backUp,
+      { act: 'restore', service: 'web', at: 1000 },
       { ...restart, release: { run: 'install 2', undo: 'install 1' } },
       { act: 'publish', service: 'web' },
       { act: 'remove', service: 'web' },
@@ -353,7 +356,7 @@ describe('a draft', () => {
       return passed;
     };
     expect(await allowed({ may: 'configure' })).toEqual(drafts);
-    expect(await allowed({ may: 'operate' })).toEqual([restart, runNow]);
+    expect(await allowed({ may: 'operate' })).toEqual([restart, runNow, backUp]);
     expect(await allowed({ may: 'look' })).toEqual([]);
     const refusal = { ok: false, code: 'permission', message: 'read-only' } as const;
     expect(await allowed({ may: 'configure', refusal })).toEqual([]);

@@ -13,6 +13,7 @@ import type { Answer, Planned, Refusal, ServicePlan, Work } from '../planning/pl
 import { ask } from '../planning/planner.ts';
 import { awaitNeededServices } from '../steps/needed-services.ts';
 import { ServiceTurn } from '../steps/turn.ts';
+import { runBackup } from './backups.ts';
 import { deploy } from './deploy.ts';
 import { type Execution, forward, host, intercepted } from './host.ts';
 import { runJob } from './job.ts';
@@ -179,6 +180,8 @@ function perform(work: Work, session: Session): Execution<Answer> {
       return protect(work, session);
     case 'grow':
       return grow(work, session);
+    case 'backup':
+      return runBackup(work.duty, session);
     case 'run':
       return runJob(session);
   }

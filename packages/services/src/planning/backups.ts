@@ -1,4 +1,4 @@
-/** Plans `service restore --replace`, and checks a definition that turns backups on. */
+/** Plans `service backup` and `service restore --replace`, and checks a definition that turns backups on. */
 import {
   type Configuration,
   copyRecordOf,
@@ -14,7 +14,7 @@ import {
 import { defined, listed, sh } from '@systole/kernel';
 import type { BackupTarget } from '@systole/procedures/backup-task';
 import { refused } from '@systole/procedures/run';
-import { targetNamed } from '../backups/request.ts';
+import { describeDuty, runningNode, targetNamed } from '../backups/request.ts';
 import { sourceOf } from '../backups/targets.ts';
 import { describeTime, timeId } from '../backups/times.ts';
 import { nodesOf } from '../definition/database-layout.ts';
@@ -23,7 +23,7 @@ import { definitionOf } from '../definition/stored.ts';
 import { serviceNamed } from '../parts.ts';
 import { membersOf, preparationBefore, preparedDatabases } from '../preparation.ts';
 import type { RestoredService, ServiceRestore } from '../steps/restore.ts';
-import type { RestoreCommand } from './command.ts';
+import type { BackupCommand, RestoreCommand } from './command.ts';
 import { needManagedOn } from './database-standbys.ts';
 import type { ServicePlan } from './plan.ts';
 import { needQuorum, type Planner } from './planner.ts';
@@ -45,6 +45,17 @@ export function needBackupsPossible({ cib, isUpgraded }: Planner, wanted: Defini
     throw refused(
       'the cluster has no backup key yet. Create it with "systole backup-key FILE", and keep that file outside the cluster',
     );
+}
+
+export function planBackup({ cib }: Planner, { name, isTest }: BackupCommand): ServicePlan {
+  const duty = isTest === true ? 'test' : 'backup';
+  runningNode(cib, name);
+  return {
+    action: 'unchanged',
+    differences: [],
+    preview: { facts: { service: name, isDryRun: true }, text: `The ${describeDuty(duty, name)} would begin now.` },
+    work: { type: 'backup', duty },
+  };
 }
 
 const isStopped = ({ resources }: Configuration, name: string): boolean =>
@@ -81,7 +92,7 @@ function nodeFor(
   throw refused(`${name} can be restored only on ${listed(candidates)}, and no such node is online${advice}`);
 }
 
-export function planReplacement(planner: Planner, { name, at }: RestoreCommand): ServicePlan {
+export function planReplacement(planner: Planner, { name, at, isConfirmed }: RestoreCommand): ServicePlan {
   const { cib, present, commandLine, isForced, isDryRun, mayAsk } = planner;
   const { configuration } = cib;
   const [target, service] = [targetNamed(cib, name), serviceNamed(configuration, name)];
@@ -119,7 +130,7 @@ export function planReplacement(planner: Planner, { name, at }: RestoreCommand):
       : `${hasLog ? 'its state at' : 'its last backup before'} ${describeTime(at / 1000, present.timeZone)} (${present.timeZone})`;
   const restarted = listed([name, ...dependents.map((one) => one.name)]);
   const summary = `replace the data of ${name} with ${state}, and restart ${restarted}. Later changes remain only in the present data, which is kept on ${node}.`;
-  if (!isForced && !isDryRun && !mayAsk)
+  if (!isForced && !isDryRun && !mayAsk && isConfirmed !== true)
     throw refused(`The command would ${summary}\nTo confirm that without a terminal, use --force.`);
   const facts = { service: name, node, ...defined({ at: at && new Date(at).toISOString() }) };
   const closing = `The replaced data is on ${node}, in a directory whose name ends with ${id}. Delete it when you no longer need it.`;

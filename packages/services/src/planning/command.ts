@@ -80,6 +80,14 @@ export interface RestoreCommand extends Common {
   readonly verb: 'restore';
   /** Unix time in milliseconds. The default is the latest state. */
   readonly at?: number;
+  /** The author has confirmed its preview, so it asks no question. */
+  readonly isConfirmed?: boolean;
+}
+
+/** Takes a full backup, or tests a restore, outside the schedule. */
+export interface BackupCommand extends Common {
+  readonly verb: 'backup';
+  readonly isTest?: boolean;
 }
 
 export type ServiceCommand =
@@ -88,6 +96,7 @@ export type ServiceCommand =
   | ReplaceCommand
   | DeployCommand
   | PublishCommand
+  | BackupCommand
   | RestoreCommand
   | (Common & { readonly verb: 'remove' | 'restart' | 'run' | 'rotate-password' });
 
@@ -114,6 +123,7 @@ export function requestOf(command: DefineCommand | SetCommand, loaded: LoadedSer
 export function turnKindOf(command: ServiceCommand, configuration: Configuration): string | undefined {
   const service = servicesOfConfiguration(configuration).find(({ name }) => name === command.name);
   switch (command.verb) {
+    case 'backup':
     case 'run':
       return undefined;
     case 'restart':

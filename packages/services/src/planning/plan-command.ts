@@ -7,7 +7,7 @@ import { databaseNamed } from '../definition/database.ts';
 import { definitionOf, loadService } from '../definition/stored.ts';
 import { requestRun } from '../jobs/request-run.ts';
 import { serviceNamed } from '../parts.ts';
-import { needBackupsPossible, planReplacement } from './backups.ts';
+import { needBackupsPossible, planBackup, planReplacement } from './backups.ts';
 import { requestOf, type ServiceCommand } from './command.ts';
 import { planDatabaseRestart } from './database-restart.ts';
 import { planRotation } from './database-rotation.ts';
@@ -61,6 +61,8 @@ function* planOf(planner: Planner, command: ServiceCommand): Planning<ServicePla
       return yield* planPublish(planner, command);
     case 'rotate-password':
       return planRotation(planner, command.name);
+    case 'backup':
+      return planBackup(planner, command);
     case 'restore':
       return planReplacement(planner, command);
     case 'run':

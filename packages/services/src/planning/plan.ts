@@ -3,6 +3,7 @@ import type { NewVersion, PlanStep } from '@systole/api';
 import type { Volume, VolumeProtection } from '@systole/cib';
 import type { ErrorCode } from '@systole/kernel';
 import type { DrivenClaim } from '@systole/procedures/driven-record';
+import type { Duty } from '../backups/schedule.ts';
 import type { Difference } from '../definition/differences.ts';
 import type { Definition } from '../definition/options.ts';
 import type { RolloutPlan } from '../steps/rollout-plan.ts';
@@ -86,6 +87,7 @@ export type Work =
   | ReleaseWork
   | PublishWork
   | { readonly type: 'deploy'; readonly claim: DrivenClaim }
+  | { readonly type: 'backup'; readonly duty: Duty }
   | { readonly type: 'run' };
 
 export interface ServicePlan {

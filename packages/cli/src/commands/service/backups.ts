@@ -1,9 +1,6 @@
 /** `systole service backup` and `systole service restore`. */
 import { existsSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { BackupRow } from '@systole/api';
-import type { JobRun } from '@systole/cib';
-import { defined, printable, sh, SystoleError } from '@systole/kernel';
+import { defined, sh } from '@systole/kernel';
 import { readKey } from '@systole/machine/backups/key-file';
 import { copyDirectory, ServiceBackups } from '@systole/machine/backups/operations';
 import { removeTree } from '@systole/machine/backups/swap';
@@ -11,16 +8,13 @@ import { needRoot } from '@systole/machine/postgresql/local-server';
 import type { BackupTarget } from '@systole/procedures/backup-task';
 import { refused } from '@systole/procedures/run';
 import { targetNamed } from '@systole/services/backups/request';
-import { describeBackups, describeTime, parseTime } from '@systole/services/backups/times';
-import { describeRun } from '@systole/services/jobs/job-rows';
+import { describeTime, parseTime } from '@systole/services/backups/times';
 import { clusterTimeZone, setTimeZone } from '../../host/time-zone.ts';
 import { serviceBackupOptions, serviceRestoreOptions } from '../../options/service.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { announce, commandLine, runService } from './command.ts';
-
-const pollMs = 500;
 
 function nameIn(verb: string, [name, extra]: readonly string[]): string {
   if (name === undefined || extra !== undefined)
@@ -31,29 +25,7 @@ function nameIn(verb: string, [name, extra]: readonly string[]): string {
 export async function backup(context: Context, args: readonly string[]): Promise<void> {
   const { values, positionals } = readCommandOptions(args, serviceBackupOptions, { allowPositionals: true });
   const [name, isTest] = [nameIn('backup', positionals), values.test === true];
-  const what = `${isTest ? 'restore test' : 'backup'} of ${name}`;
-  const rowOf = async (): Promise<BackupRow | undefined> =>
-    (await context.client.status()).backups?.find(({ service }) => service === name);
-  const runsOf = (row: BackupRow | undefined): readonly JobRun[] => (isTest ? row?.tests : row?.runs) ?? [];
-  targetNamed(await context.client.cib(), name);
-  if (context.options.isDryRun)
-    return context.answer({ service: name, isDryRun: true }, `The ${what} would begin now.`);
-  setTimeZone((await context.client.status()).timeZone);
-  const earlier = new Set(runsOf(await rowOf()).map(({ id }) => id));
-  await context.client.backUpService({ name, ...(isTest && { test: 'true' }) });
-  announce(context, `Waiting for the ${what}. If you press Ctrl-C, it continues.`);
-  for (; ; await sleep(pollMs)) {
-    const row = await rowOf();
-    const run = runsOf(row).findLast(({ id }) => !earlier.has(id));
-    if (row === undefined || (run === undefined && row.node === undefined))
-      throw new SystoleError('failed', `${name} has stopped, or no longer has backups`);
-    if (run?.result === undefined) continue;
-    const text = `The ${what} ${printable(describeRun(run))}`;
-    if (run.result !== 'succeeded') throw new SystoleError('failed', text, { details: { run } });
-    for (const problem of isTest ? [] : row.problems) context.remark(`warning: ${printable(problem.text)}`);
-    const state = isTest ? '' : `\n${name}: ${describeBackups(row, clusterTimeZone())}`;
-    return context.answer({ service: name, run, periods: row.periods }, `${text}.${state}`);
-  }
+  await runService(context, { verb: 'backup', name, commandLine: commandLine('backup', args), isTest });
 }
 
 async function restoreCopy(context: Context, target: BackupTarget, at: number | undefined): Promise<void> {

@@ -18,7 +18,8 @@ const releaseOf = (draft: ServiceDraft): Release | undefined => (draft.act === '
 
 /** Whether it only runs programs that the service already has. All other drafts need `console.may: configure`. */
 export const isOperating = (draft: ServiceDraft): boolean =>
-  draft.isForced !== true && (draft.act === 'run' || (draft.act === 'deploy' && releaseOf(draft) === undefined));
+  draft.isForced !== true &&
+  (draft.act === 'run' || draft.act === 'backup' || (draft.act === 'deploy' && releaseOf(draft) === undefined));
 
 /** @throws SystoleError `invalid`, with the problem of each option in its details. */
 function valid({ definition, problems }: Parsed, ofName?: string): Definition {
@@ -60,6 +61,25 @@ function prepareUnforced(backend: Pick<Backend, 'node'>, draft: ServiceDraft): P
   const current = isNew ? {} : existing(configuration, name);
   const sameness = JSON.stringify([draft, current]);
   const plan = { base: formatVersion(version), difference: '', asks: 'yes', findings: [], steps: [] } as const;
+  if (draft.act === 'backup') {
+    const isTest = draft.isTest === true;
+    const commandLine = sh`service backup ${name}` + (isTest ? ' --test' : '');
+    return {
+      command: { verb: 'backup', name, commandLine, isTest },
+      sameness,
+      plan: { ...plan, command: `systole ${commandLine}` },
+    };
+  }
+  if (draft.act === 'restore') {
+    const { at } = draft;
+    const time = at === undefined ? '' : ` --at ${new Date(at).toISOString().replace('.000', '')}`;
+    const commandLine = `${sh`service restore ${name}`}${time} --replace`;
+    return {
+      command: { verb: 'restore', name, commandLine, isConfirmed: true, ...defined({ at }) },
+      sameness,
+      plan: { ...plan, command: `systole ${commandLine}`, asks: 'name', name },
+    };
+  }
   if (draft.act !== 'define') {
     const release = releaseOf(draft);
     const options = Object.entries(release ?? {}).map(([key, value]) => ` ${sh`--${key} ${value}`}`);
