@@ -145,7 +145,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
       return networkFile.clusterName;
     },
     answers,
-    reloadBackupKey: () => backupKey.reload(),
+    reloadBackupKey: () => backupKey.announce(),
     createVersion: (request) => versions.create(request),
     services: { run: (...args) => serviceCommands.run(...args) },
     predict: (query, cib, present) => daemon.predict(query, cib, present),

@@ -2,6 +2,7 @@
 import type { Gathered } from '@systole/api';
 import { factByNode, factUpdate, nodeFacts, stated } from '@systole/cib';
 import { nodeState } from '@systole/crm';
+import { defined } from '@systole/kernel';
 import { replaceFile } from '@systole/linux/system/replace-file';
 import { keyFilePath, keyId, parseKey, readKeyText } from '@systole/machine/backups/key-file';
 import { backupTargets } from '@systole/services/backups/targets';
@@ -56,12 +57,16 @@ export class BackupKeyKeeper {
     },
   };
 
-  async reload(): Promise<{ readonly revision?: number }> {
+  /** Announces the key that an operator has just written. An idle daemon would not run the periodic check for it. */
+  async announce(): Promise<{ readonly revision?: number }> {
+    await this.#tend(true);
+    return defined({ revision: this.#revision });
+  }
+
+  async #reload(): Promise<void> {
     this.#revision = undefined;
     const text = await readKeyText();
-    if (text === undefined) return {};
-    this.#revision = parseKey(text, keyFilePath).revision;
-    return { revision: this.#revision };
+    if (text !== undefined) this.#revision = parseKey(text, keyFilePath).revision;
   }
 
   #report(problem: string): void {
@@ -72,7 +77,7 @@ export class BackupKeyKeeper {
 
   async #tend(isReadingDue: boolean): Promise<void> {
     const { node, request } = this.#parts;
-    if (isReadingDue) await this.reload();
+    if (isReadingDue) await this.#reload();
     if (!node.controller.state.isAgreed || nodeState(node.cib, node.self)?.inCluster !== 'true') return;
     const [source] = this.#newer ?? [];
     if (source !== undefined) await this.#fetch(source);
@@ -96,6 +101,6 @@ export class BackupKeyKeeper {
         await replaceFile(`${keyFilePath}.${own.revision}`, ownText ?? '', 0o600);
       await replaceFile(keyFilePath, text, 0o600);
     }
-    await this.reload();
+    await this.#reload();
   }
 }
