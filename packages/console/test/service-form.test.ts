@@ -8,6 +8,7 @@ const keysFor = (choices: Partial<Choices>): readonly string[] =>
 test.for<readonly [Partial<Choices>, shown: string, hidden: string]>([
   [{}, 'commands units ip check stateless', 'schedule database standby compose env disk data'],
   [{ texts: { commands: 'run' }, data: 'data' }, 'env user data disk strict', 'no-data local-data'],
+  [{ data: 'no-data', texts: { backup: 'typed before' } }, 'no-data', 'backup backup-keep backup-path'],
   [{ data: 'local-data' }, 'backup', 'backup-keep backup-path'],
   [{ data: 'local-data', texts: { backup: '/mnt' } }, 'backup backup-keep backup-path', 'disk'],
   [{ kind: 'database', texts: { database: 'redis', backup: '/mnt' } }, 'backup backup-keep', 'backup-path'],

@@ -46,9 +46,13 @@ export function applyingOptions(options: readonly OptionField[], choices: Choice
   const { kind, data, texts } = choices;
   const fitting = options.filter((one) => fitsKind(one, choices) && (!dataKeys.includes(one.key) || one.key === data));
   const implied: readonly string[] = [...serviceKinds[kind].implies, data];
-  const isGiven = (key: string): boolean =>
-    fitting.some((one) => one.key === key) && (implied.includes(key) || isFilled(texts, key));
-  return fitting.filter(({ requires }) => requires?.some(isGiven) ?? true);
+  const supported = (fields: readonly OptionField[]): readonly OptionField[] => {
+    const isGiven = (key: string): boolean =>
+      fields.some((one) => one.key === key) && (implied.includes(key) || isFilled(texts, key));
+    const rest = fields.filter(({ requires }) => requires?.some(isGiven) ?? true);
+    return rest.length === fields.length ? rest : supported(rest);
+  };
+  return supported(fitting);
 }
 
 interface Refusal {

@@ -292,6 +292,29 @@ describe('a draft', () => {
     expect(body).toMatchObject({ isFulfilled: false, text: 'changed meanwhile' });
   });
 
+  test("that restores data requires the service's name, and is not forced", async () => {
+    const page = new Page();
+    page.rights = { may: 'configure' };
+    await page.does({ lines: ['configure primitive web ocf:systole:command params command=run'] });
+    const started = { ok: true, value: { action: 'changed', differences: [], text: '', remarks: [] } } as const;
+    const run = vi
+      .spyOn(page.one.backend.services, 'run')
+      .mockResolvedValue({ started, ended: Promise.resolve(started) });
+    const draft = { act: 'restore', service: 'web', at: Date.UTC(2027, 2, 1, 13, 59) };
+    const { shown, ...plan } = (await page.post<Plan>(consoleRoutes.plan, draft)).body;
+    const commandLine = 'service restore web --at 2027-03-01T13:59:00Z --replace';
+    expect(plan).toMatchObject({ asks: 'name', name: 'web', command: `systole ${commandLine}` });
+    expect((await page.post(consoleRoutes.do, { draft: { ...draft, at: 0 }, shown })).status).toBe(409);
+    await page.post(consoleRoutes.do, { draft, shown });
+    expect(run.mock.lastCall?.[0]).toEqual({
+      verb: 'restore',
+      name: 'web',
+      commandLine,
+      isConfirmed: true,
+      at: draft.at,
+    });
+  });
+
   test('that publishes files is applied only to the contents that were previewed', async () => {
     const page = new Page();
     page.rights = { may: 'configure' };

@@ -57,8 +57,13 @@ const presentations: Readonly<Partial<Record<OptionKey, Presentation>>> = {
   'server-config': ['Advanced', 'Server configuration file', '/etc/redis/redis.conf'],
 };
 
+/** The planner checks these, because an existing volume is not part of a command's definition. */
+const plannedRequirements: Readonly<Partial<Record<OptionKey, readonly OptionKey[]>>> = {
+  backup: ['database', 'data', 'local-data', 'shared-data'],
+};
+
 function fieldOf(key: OptionKey): OptionField {
-  const { kind, help, isList, choices, requires, contradicts } = serviceOptions[key];
+  const { kind, help, isList, choices, requires = plannedRequirements[key], contradicts } = serviceOptions[key];
   const isOfDatabase = requires?.length === 1 && requires[0] === 'database';
   const plainKey = key.replaceAll('-', ' ').replace(/^./u, (first) => first.toUpperCase());
   const [section, label, example] = presentations[key] ?? [isOfDatabase ? 'Database' : 'Advanced', plainKey];

@@ -36,7 +36,9 @@ export function needBackupsPossible({ cib, isUpgraded }: Planner, wanted: Defini
     !hasData &&
     (wanted['backup-path'] === undefined || (wanted['local-data'] ?? wanted['shared-data']) === undefined)
   )
-    throw refused('--backup requires a database, --data, or --backup-path with --local-data or --shared-data');
+    throw refused('--backup requires a database, --data, or --backup-path with --local-data or --shared-data', {
+      option: 'backup-path',
+    });
   if (current.backup !== undefined) return;
   // Only for feature set 16, whose nodes would take no backups after a failover.
   if (!isUpgraded)
@@ -44,6 +46,7 @@ export function needBackupsPossible({ cib, isUpgraded }: Planner, wanted: Defini
   if (factByNode(cib, nodeFacts.backupKey).size === 0)
     throw refused(
       'the cluster has no backup key yet. Create it with "systole backup-key FILE", and keep that file outside the cluster',
+      { option: 'backup' },
     );
 }
 
