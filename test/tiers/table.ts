@@ -128,7 +128,7 @@ export const testFiles: Readonly<Record<string, Row>> = {
   'test/netns/client-probes.test.ts': { tier: 'ci', cases: { gate: ['standby behind a firewall'] } },
   'test/netns/cluster-file-system.test.ts': { tier: 'search', weight: 'heavy' },
   'test/netns/connection-resets.test.ts': { tier: 'ci' },
-  'test/netns/console-service.test.ts': { tier: 'search', cases: { gate: ['adds a systemd unit'] } },
+  'test/netns/console-service.test.ts': { tier: 'search' },
   'test/netns/daemon.test.ts': { tier: 'ci' },
   'test/netns/database-definitions.test.ts': { tier: 'gate' },
   'test/netns/databases.test.ts': { tier: 'gate', cases: { ci: ['redis-pair'] } },
