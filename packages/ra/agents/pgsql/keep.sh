@@ -84,7 +84,8 @@ keep_wal() {
 		describe_kept "$kept.partial" "This is the WAL that $self wrote after position $(lsn "$fork") on timeline $fork_timeline, and that $peer \
 does not have. It may contain commits. After a failover, those are normally commits that were still in progress, or that used \
 synchronous_commit = off. To list them, run:
-  $bin/pg_waldump -p $kept -t $fork_timeline -s $(lsn "$fork") -r Transaction
+  $bin/pg_waldump -p $kept -t $fork_timeline -s $(lsn "$fork") -r Transaction$([ "$own_timeline" = "$fork_timeline" ] || echo "
+This server has also written to later timelines, so repeat that with each -t up to $own_timeline.")
 If you do not need them, delete this directory." &&
 		sync -d "$kept.partial"/* "$kept.partial" && as_owner mv -T "$kept.partial" "$kept" && sync -d "${kept%/*}" "${kept%/*/*}" || return
 	note "kept the WAL that $peer lacks in $kept; see the README there, and delete the directory when you no longer need it"
