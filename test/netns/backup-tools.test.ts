@@ -93,6 +93,9 @@ describe('backup tools', { ...skipIf(notHere, needs('restic').unmet), timeout: 5
     await backups.expire('', Date.now() + 100 * dayMs);
     expect(await sh('ls location/services/shop/data/snapshots | wc -l')).toBe('1');
     await backups.test(`${root}/test`);
+    // restic's cache on this machine still has the intact files.
+    await sh('shred --exact --force location/services/shop/data/index/*');
+    await expect(backups.test(`${root}/test`)).rejects.toThrow('restic failed');
 
     await expect((await ServiceBackups.open(site.target('files', files), newKey())).archive()).rejects.toThrow(
       'another backup key',

@@ -34,8 +34,11 @@ const mebibyte = 2 ** 20;
 
 function causeIn(output: string): string {
   const lines = output.split('\n').filter((line) => line.trim() !== '');
-  const line = lines.find((one) => /\b(?:fatal|error)\b/iu.test(one)) ?? lines.at(-1) ?? 'no message';
-  return line.trim().slice(0, causeLengthMax);
+  const index = lines.findIndex((one) => /\b(?:fatal|error)\b/iu.test(one));
+  const line = lines.at(index) ?? 'no message';
+  // A line that ends with a colon introduces the cause.
+  const next = index >= 0 && line.endsWith(':') ? (lines[index + 1] ?? '') : '';
+  return `${line.trim()} ${next.trim()}`.trimEnd().slice(0, causeLengthMax);
 }
 
 export function start(argv: readonly string[], options: RunOptions = {}): Started {

@@ -80,12 +80,13 @@ export class Restic {
     });
   }
 
+  /** Like `readStream`, it reads only the location. This machine's cache would hide damage that a new machine would find. */
   async restore(id: string, target: string, options: readonly string[] = []): Promise<void> {
-    await this.#run(['restore', '--no-lock', id, `--target=${target}`, ...options]);
+    await this.#run(['restore', '--no-lock', '--no-cache', id, `--target=${target}`, ...options]);
   }
 
   readStream(id: string, name: string): Started {
-    return start(['restic', '--quiet', 'dump', '--no-lock', id, name], this.#options);
+    return start(['restic', '--quiet', 'dump', '--no-lock', '--no-cache', id, name], this.#options);
   }
 
   /** Deletes all other snapshots, and frees their space. */
