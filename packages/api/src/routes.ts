@@ -638,7 +638,7 @@ export const routes = {
     action: 'read the replication password',
     request: body<ReplicationLoginRequest>('replicationLogin'),
     response: json<ReplicationLogin>(),
-    timeoutMs: gatherTimeoutMs,
+    timeoutMs: 120_000,
   },
   takeOver: {
     method: 'POST',

@@ -255,6 +255,7 @@ export class OneNode {
           surveyor: {
             storage: { reply: (_question, work) => work() },
             databases: { reply: (_question, work) => work() },
+            logins: { reply: (_question, work) => work() },
             reply: () => Promise.resolve({ isBusy: false, listeners: [] }),
           },
           tasks: { query: <Result>() => Promise.resolve({ password: 'from-pgpass' } as Result) },

@@ -2,7 +2,14 @@
 import { existsSync } from 'node:fs';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ServiceAction, ServiceListener, ServiceSurvey, ServiceSurveyRequest, StorageSurvey } from '@systole/api';
+import type {
+  ReplicationLogin,
+  ServiceAction,
+  ServiceListener,
+  ServiceSurvey,
+  ServiceSurveyRequest,
+  StorageSurvey,
+} from '@systole/api';
 import { defined, ignoreCodes, printable } from '@systole/kernel';
 import { type AgentPlaces, driverPath } from '@systole/ra';
 import { tryConnections } from '@systole/ra/connections';
@@ -37,6 +44,7 @@ interface Job {
 
 export class ServiceSurveyor {
   readonly storage = new SlowReplies<StorageSurvey>({ waitMs: replyWithinMs, replayMs: storageKeptMs });
+  readonly logins = new SlowReplies<ReplicationLogin>({ waitMs: replyWithinMs });
   readonly databases = new SlowReplies<object>({ waitMs: replyWithinMs, replayMs: storageKeptMs });
   readonly #self: string;
   readonly #places: AgentPlaces;

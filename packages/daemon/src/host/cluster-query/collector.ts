@@ -11,6 +11,7 @@ import type {
   GatheredPart,
   HistoryTopic,
   RemoteReach,
+  ReplicationLogin,
   ServiceReloadRequest,
   ServiceSurvey,
   ServiceSurveyRequest,
@@ -23,6 +24,7 @@ import { eventFilter } from '@systole/diagnostics/history/topics';
 import { defined, type Instant } from '@systole/kernel';
 import { runFile } from '@systole/machine/system/run-file';
 import { readKeyText } from '@systole/machine/backups/key-file';
+import type { SlowReplies } from '@systole/machine/survey/slow-replies';
 import type { TaskRunner } from '@systole/machine/task-runner';
 import { type ClusterNode, isActiveOnlyElsewhere, partCharactersMax, type ClusterQuery } from '@systole/node';
 import { withoutLongestFileList } from '@systole/status/standby/shorten-report';
@@ -69,7 +71,10 @@ interface CollectorParts {
   readonly takeover: Takeover;
   readonly standbyChecks: { readonly reply: () => Promise<GatheredPart['standby']> };
   readonly surveyor: StorageSource &
-    DatabaseSource & { readonly reply: (request: ServiceSurveyRequest) => Promise<ServiceSurvey> };
+    DatabaseSource & {
+      readonly reply: (request: ServiceSurveyRequest) => Promise<ServiceSurvey>;
+      readonly logins: Pick<SlowReplies<ReplicationLogin>, 'reply'>;
+    };
   readonly inventory: { readonly absentUsers: (unit: string) => Readonly<Record<string, boolean>> };
   readonly reloader: { readonly reply: (request: ServiceReloadRequest) => Promise<GatheredPart['reload']> };
   readonly transfer: { readonly reply: (request: VersionPartRequest) => Promise<GatheredPart['versionPart']> };
@@ -151,8 +156,9 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
     case 'replicationLogin': {
       const { resource, node } = question.request;
       if (node !== parts.node.self) return await pack({});
-      return await readReplicationLogin(parts.tasks, parts.node.cib.configuration, resource).then(
-        (replicationLogin) => pack({ replicationLogin }),
+      const read = () => readReplicationLogin(parts.tasks, parts.node.cib.configuration, resource);
+      return await parts.surveyor.logins.reply(resource, read).then(
+        (replicationLogin) => pack(defined({ replicationLogin })),
         (error: unknown) => pack({ problem: (error as Error).message }),
       );
     }
