@@ -37,6 +37,18 @@ describe('before it follows a primary, a server', () => {
     expect(kept(node)).toEqual(['systole-last-failover']);
   });
 
+  test('reports the writes of the last failover, and logs when it replaces them', async () => {
+    const node = await open({ ...situation('old', 201), 'data/systole-last-failover/dump.rdb': 'earlier' });
+    expect((await node.act('monitor')).stderr).toMatch(/^replaced \S+systole-last-failover from 20/mu);
+    expect(node.read('db-kept@b')).toMatch(/^\d+:\S+\/systole-last-failover$/u);
+  });
+
+  test('permanently keeps the writes that a forced promotion has discarded', async () => {
+    const node = await open({ ...situation('old', 201), record: 'term=2 offset=200 in-sync=a ids=new,old forced=2' });
+    await node.act('monitor');
+    expect([kept(node), follows(node)]).toEqual([['systole-kept-'], true]);
+  });
+
   test('keeps a data set once, and reports it until it is deleted', async () => {
     const node = await open(situation('other', 7));
     await node.act('monitor');
@@ -79,6 +91,19 @@ describe('before it follows a primary, a server', () => {
     expect((await node.act('monitor')).stderr).toContain('cannot keep the writes');
     expect(follows(node)).toBe(true);
   });
+});
+
+test.for([
+  ['a failed full copy has erased its data', 0, 0, '0 0 snapshot'],
+  ['the primary has deleted all keys', 0, 1, '2 300 memory'],
+  ['an interrupted transfer has left its data intact', 1, 0, '2 300 memory'],
+] as const)('the position of a replica after %s', async ([, keys, backlog, position]) => {
+  const own = { ...replica, master_replid: fullId('new'), master_repl_offset: 300 };
+  const node = await open({ '127.0.0.1.INFO': info({ ...own, repl_backlog_active: 1 }), 'run/redis-db/synchronized': '' });
+  await node.act('monitor');
+  node.write('127.0.0.1.INFO', info({ ...own, db0: `keys=${keys}`, repl_backlog_active: backlog }));
+  await node.act('monitor');
+  expect([node.read('db-position@b'), node.read('score@b')]).toEqual([position, backlog + keys > 0 ? '100' : '-INFINITY']);
 });
 
 describe('the position of an append-only file', () => {

@@ -35,7 +35,11 @@ function driverOf(server: RedisServer): Driver {
     },
     checkpoint: (isDurable) => awaiting(storePosition(server, isDurable)),
     detach: () => order('REPLICAOF', ...nowhere),
-    promote: () => order('REPLICAOF', 'NO', 'ONE'),
+    *promote() {
+      // After a forced promotion, even an erased data set is the current one.
+      if (server.info?.hasBacklog === false) server.instance.marks.delete('backlog');
+      yield* order('REPLICAOF', 'NO', 'ONE');
+    },
     *pauseWrites(limitMs) {
       // The replicas will be asked for their offsets. Clients should not wait for those TLS handshakes.
       yield* awaiting(Promise.all((server.info?.replicas ?? []).map(({ node }) => server.readOn(node, offsetMs))));

@@ -10,6 +10,8 @@ import type { RedisServer } from './server.ts';
 
 /** Each kept data set can take as much space as the database, and only an operator may delete one. */
 const keptMax = 3;
+/** Holds the data of a former primary, whose last writes the guarantee does not cover. */
+const lastFailover = 'systole-last-failover';
 
 export const statIfPresent = (path: string): Promise<Stats | undefined> =>
   stat(path).catch(ignoreCodes('ENOENT', 'ENOTDIR', 'EACCES'));
@@ -71,15 +73,18 @@ export async function keepFiles({ instance, settings }: RedisServer, kind: Kept,
   if (!(bavail * bsize > 2 * (await instance.sizeOf(files)) + fullDiskBytes))
     throw new Error(`there is no room to keep it in ${directory}; free some space, or move its files away`);
   const time = new Date().toISOString().replaceAll(/[-:]|\.\d+/gu, '');
-  const target = `${directory}/systole-${kind === 'writes' ? 'last-failover' : `kept-${time}`}`;
+  const target = `${directory}/${kind === 'writes' ? lastFailover : `systole-kept-${time}`}`;
+  const replaced = await statIfPresent(target);
   // All attempts share one draft, so that failed ones do not accumulate.
   const script =
     'set -e; draft=${0%/*}/systole-keeping; rm -rf "$draft"; mkdir "$draft"; cp -al "$@" "$draft"; rm -rf "$0"; mv "$draft" "$0"';
   await instance.runAsUser('sh', '-c', script, target, ...files);
   await instance.run(['sync', '-d', directory]);
+  if (replaced) instance.call.log(`replaced ${target} from ${replaced.mtime.toISOString()}: only the last one is kept`);
   instance.call.log(`${primary} may lack some of this server's data, which is kept in ${target}`);
 }
 
 export async function reportKept({ instance, settings: { directory } }: RedisServer): Promise<void> {
-  await instance.reportKept(`redis-kept-${instance.resource}`, await keptPaths(directory));
+  const writes = (await statIfPresent(`${directory}/${lastFailover}`)) ? [`${directory}/${lastFailover}`] : [];
+  await instance.reportKept(`redis-kept-${instance.resource}`, [...(await keptPaths(directory)), ...writes]);
 }

@@ -5,6 +5,8 @@ import type { Replica } from '../../src/replication/standbys.ts';
 
 export interface Info extends Server, RedisHistory {
   readonly keys: number;
+  /** It has one from its first replication until a full copy begins to replace its data. */
+  readonly hasBacklog: boolean;
   /** The address to which it connects. `upstream` is that node's name. */
   readonly upstreamHost: string | undefined;
   readonly upstreamPort: number;
@@ -69,6 +71,7 @@ export function parseInfo(text: string, port: number): Info | undefined {
     previousEnd: number('second_repl_offset'),
     replicas: replicasIn(lists(/^slave\d+$/u), port),
     keys: lists(/^db\d+$/u).reduce((sum, fields) => sum + (numberIn(fields.get('keys')) ?? 0), 0),
+    hasBacklog: number('repl_backlog_active') !== 0,
     aof: {
       isEnabled: number('aof_enabled') !== 0,
       isRewriting: number('aof_rewrite_in_progress') + number('aof_rewrite_scheduled') !== 0,

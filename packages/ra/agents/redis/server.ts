@@ -97,8 +97,18 @@ export class RedisServer implements Disposable {
     const info = reply.type === 'answer' ? parseInfo(reply.text, this.settings.port) : undefined;
     if (info === undefined) return reply;
     if (info.aof.hasWriteError) this.instance.marks.set('aof-damaged', '');
-    this.info = { ...info, upstream: info.upstreamHost && upstreamNode(this.instance, info.upstreamHost) };
+    const upstream = info.upstreamHost && upstreamNode(this.instance, info.upstreamHost);
+    this.info = { ...this.#withoutErasedPosition(info), upstream };
     return this.info;
+  }
+
+  /** Redis erases its data before it loads a full copy. If the loading fails, it still shows the replication ID and offset of that data. */
+  #withoutErasedPosition(info: Info): Info {
+    const { marks } = this.instance;
+    if (info.hasBacklog) marks.set('backlog', '');
+    if (info.hasBacklog || info.keys > 0 || info.isPrimary || !marks.has('backlog')) return info;
+    marks.delete('synchronized');
+    return { ...info, lineage: '', offset: 0 };
   }
 
   /** Does not wait long for a server that a monitor has found hung. */

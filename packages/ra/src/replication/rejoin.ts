@@ -31,7 +31,7 @@ export function planRejoin(
   if (relation === 'contained' || relation === 'expired') return { keep: undefined, rebuild: relation === 'expired' };
   if (guarantee === 'synchronous' && relation === 'unknown') return undefined;
   // The guarantee does not cover a former primary's last writes, so they must not delay the return of redundancy.
-  return { keep: term === 0 || (guarantee === 'synchronous' && mayBeSoleCopy) ? 'dataset' : 'writes', rebuild: true };
+  return { keep: term === 0 || mayBeSoleCopy ? 'dataset' : 'writes', rebuild: true };
 }
 
 /** An operator's request replaces even data that seems intact. It is kept whole, because the doubt may concern any of it. */
