@@ -1,7 +1,8 @@
-/** Visits every state that three database servers can reach within a budget. */
+/** Visits every state that three database servers can reach within a budget, and draws the moves of longer histories. */
+import * as fc from 'fast-check';
 import { type Game, keyOf, type Move, type World } from './replication-world.ts';
 
-export const actions = ['start', 'monitor', 'promote', 'demote'] as const;
+const actions = ['start', 'monitor', 'promote', 'demote'] as const;
 const events = ['replicate', 'crash', 'powerCut', 'restore'] as const;
 
 /** Monitors, starts and replication are not limited. */
@@ -37,9 +38,9 @@ function* movesFrom(game: Game, world: World, left: Budget): Generator<readonly 
 }
 
 /** Returns the number of states. */
-export function search(game: Game, budget: Budget): number {
+export function search(game: Game, budget: Budget, from: World = game.formed(3)): number {
   const seen = new Set<string>();
-  const open = [{ world: game.formed(3), left: budget, path: [] as readonly Move[] }];
+  const open = [{ world: from, left: budget, path: [] as readonly Move[] }];
   for (let next = open.pop(); next !== undefined; next = open.pop())
     for (const [move, left] of movesFrom(game, next.world, next.left)) {
       let world: World | undefined;
@@ -54,4 +55,24 @@ export function search(game: Game, budget: Budget): number {
       open.push({ world, left, path: [...next.path, move] });
     }
   return seen.size;
+}
+
+export function anyMove(lastNode: number): fc.Arbitrary<Move> {
+  const node = fc.nat(lastNode);
+  const mishap = fc.record({
+    at: fc.integer({ min: 1, max: 6 }),
+    kind: fc.constantFrom('killed', 'refused', 'unconfirmed'),
+  });
+  return fc.oneof(
+    {
+      weight: 8,
+      arbitrary: fc.record({
+        type: fc.constantFrom('start', 'monitor', 'monitor', 'promote', 'replicate', 'replicate'),
+        node,
+      }),
+    },
+    { weight: 2, arbitrary: fc.record({ type: fc.constantFrom('write', 'write', 'write', 'lag') }) },
+    { weight: 1, arbitrary: fc.record({ type: fc.constantFrom('crash', 'powerCut', 'demote'), node }) },
+    { weight: 1, arbitrary: fc.record({ type: fc.constantFrom(...actions), node, mishap }) },
+  );
 }

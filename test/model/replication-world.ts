@@ -2,8 +2,9 @@
  * A few database servers under the production replication core, with a cluster manager that may do anything that keeps one primary. An
  * action runs to its end, or is interrupted at any of its changes. The state is plain data, so a search can copy and compare it.
  */
-import type { Cluster, Member, Steps } from '../../packages/ra/src/replication/member.ts';
+import type { Cluster, Member, Receipts, Steps } from '../../packages/ra/src/replication/member.ts';
 import type { Announcement } from '../../packages/ra/src/replication/record.ts';
+import type { CopyRecord } from '../../packages/ra/src/replication/copy-record.ts';
 import { parseRecord, recordText, storedRecord } from '../../packages/ra/contract/record-text.ts';
 import { operate } from '../../packages/simulator/src/world/databases/database-agent.ts';
 import {
@@ -13,10 +14,12 @@ import {
   lengthOf,
   type Log,
   type ModelServer,
+  receiptsOf,
   type ServerModel,
 } from '../../packages/simulator/src/world/databases/server-model.ts';
+import { checkKeptData, type Disaster, disasters, excuseLoss, isDisaster } from './replication-disasters.ts';
 
-interface Site {
+export interface Site {
   readonly server: ModelServer;
   readonly marks: Map<string, string>;
   /** How much of its log a power cut cannot take. */
@@ -24,6 +27,10 @@ interface Site {
   announcement: Announcement | undefined;
   report: string | undefined;
   score: number | undefined;
+  /** The record in its node's CIB, while its server is stopped. */
+  lastRecord?: string;
+  /** Its disk, while that is not mounted. */
+  hidden?: Pick<ModelServer, 'log' | 'stored'> | undefined;
 }
 
 export interface World {
@@ -36,6 +43,15 @@ export interface World {
   guaranteed: Log;
   writes: number;
   lineages: number;
+  /** What was guaranteed at the last monitor of a primary whose writes had all been confirmed. */
+  monitored?: Log;
+  /** The node whose promotion an operator has requested. */
+  forced?: number | undefined;
+  /** Since quorum was overridden: the primary in the record that the cluster has lost. */
+  lostPrimary?: string | undefined;
+  /** The guaranteed writes that an operator's decision has removed from the database. */
+  discarded?: readonly Log[];
+  hasHadDisaster?: true;
 }
 
 /** At its nth change, the action is killed, or the change returns an error, although it may have taken effect. */
@@ -47,6 +63,7 @@ export interface Mishap {
 export type Move =
   | { readonly type: 'start' | 'monitor' | 'promote' | 'demote'; readonly node: number; readonly mishap?: Mishap }
   | { readonly type: 'replicate' | 'catchUp' | 'crash' | 'powerCut' | 'restore'; readonly node: number }
+  | { readonly type: Disaster; readonly node: number }
   | { readonly type: 'write' | 'lag' };
 
 const maxLagMs = 100;
@@ -70,8 +87,23 @@ function siteKey({ server: { log, stored, process }, marks, synced, announcement
 }
 
 /** Omits what no move depends on: the search promotes any node, whatever its score. */
-export const keyOf = ({ sites, record, promoted, acknowledged, guaranteed }: World): string =>
-  [record, promoted, logKey(acknowledged), logKey(guaranteed), ...sites.map(siteKey)].join('|');
+export function keyOf(world: World): string {
+  const { sites, record, promoted, acknowledged, guaranteed, hasHadDisaster } = world;
+  const remembered = hasHadDisaster && [
+    world.forced,
+    world.lostPrimary,
+    world.discarded?.map(logKey),
+    ...sites.map(({ server }) => [server.receipt, server.kept.map(logKey).at(-1)]),
+  ];
+  return [
+    record,
+    promoted,
+    logKey(acknowledged),
+    logKey(guaranteed),
+    JSON.stringify(remembered),
+    ...sites.map(siteKey),
+  ].join('|');
+}
 
 function setTimes({ sites }: World, change: (time: number) => number): void {
   for (const { marks, server } of sites) {
@@ -88,10 +120,13 @@ function setTimes({ sites }: World, change: (time: number) => number): void {
 export class Game {
   readonly #model: ServerModel;
   readonly #isStrict: boolean;
+  readonly #receipts: (server: ModelServer) => Receipts;
   /** How many changes the last action has made, and which of them were writes to the cluster. */
   changes: ('server' | 'cluster' | 'record')[] = [];
 
-  constructor(model: ServerModel, isStrict = false) {
+  /** A test of the laws may replace `receipts`. */
+  constructor(model: ServerModel, isStrict = false, receipts: (server: ModelServer) => Receipts = receiptsOf) {
+    this.#receipts = receipts;
     this.#model = model;
     this.#isStrict = isStrict;
   }
@@ -139,6 +174,8 @@ export class Game {
       const syncs = this.#isStrict || this.#model.guarantee === 'asynchronous' || process?.isPrimary === true;
       site.synced = syncs ? lengthOf(log) : Math.min(site.synced, lengthOf(log));
     }
+    excuseLoss(world);
+    checkKeptData(world);
     for (const { server } of world.sites)
       for (const entry of this.#model.acknowledge(server)) {
         if (!contains(entry, world.guaranteed)) throw new Error(`${server.node} has lost a guaranteed write`);
@@ -163,6 +200,10 @@ export class Game {
     const site = world.sites[move.node];
     if (site === undefined) return false;
     const { server } = site;
+    if (isDisaster(move.type)) {
+      world.hasHadDisaster = true;
+      return disasters[move.type](world, site, (one) => this.#stop(world, one));
+    }
     if (move.type === 'restore') return this.#restore(world, site);
     if ((server.process === undefined) !== (move.type === 'start')) return false;
     if (move.type === 'crash') this.#stop(world, site);
@@ -220,6 +261,7 @@ export class Game {
       if (wasPromoted) disconnect(undefined, server);
     }
     if (wasPromoted) world.promoted = undefined;
+    site.lastRecord = world.record;
     site.server.process = undefined;
     site.marks.clear();
     Object.assign(site, { announcement: undefined, report: undefined, score: undefined });
@@ -233,11 +275,17 @@ export class Game {
     const wasPrimary = site.server.process?.isPrimary;
     const control = {
       isRunning: () => site.server.process !== undefined,
-      start: () => this.#model.start(site.server, this.#clock(world)),
+      hasWaitingWrites: () => site.server.process?.waiting.length !== 0,
+      start: () => {
+        if (site.hidden !== undefined) site.marks.set('unmounted', '/data');
+        this.#model.start(site.server, this.#clock(world));
+      },
       stop: () => this.#stop(world, site),
     };
     const step = operate(this.#member(world, site, mishap), control, action).next();
     if (step.done !== true) return true;
+    if (action === 'monitor' && wasPrimary === true && mishap === undefined && !control.hasWaitingWrites())
+      world.monitored = world.guaranteed;
     if (action === 'demote' || (action === 'promote' && site.server.process?.isPrimary !== true))
       world.promoted = undefined;
     if (action !== 'demote' || wasPrimary !== true) return true;
@@ -273,19 +321,32 @@ export class Game {
     const valuesOf = <Value>(read: (one: Site) => Value | undefined): ReadonlyMap<string, Value> =>
       new Map(world.sites.flatMap((one) => (read(one) === undefined ? [] : [[one.server.node, read(one) as Value]])));
 
+    const stored = (): CopyRecord => ({
+      ...storedRecord(world.record),
+      requests: world.forced === undefined ? {} : { [`n${world.forced}`]: 'promote' },
+    });
+
     const cluster: Cluster = {
       read: () =>
         answer({
-          stored: storedRecord(world.record),
+          stored: stored(),
           record: parseRecord(world.record),
           announcements: valuesOf((one) => one.announcement),
           reports: valuesOf((one) => one.report),
         }),
-      // Actions do not overlap here, so no change conflicts.
       *copies(replace) {
+        if (replace && recordText(replace.expected) !== recordText(stored()))
+          return { record: stored(), unbound: [], hasConflict: true };
         const text = replace && recordText(replace.record).replace(/ repeated.*/u, '');
-        const isConfirmed = yield* text === undefined ? answer(true) : write('record', () => (world.record = text));
-        return isConfirmed ? { record: storedRecord(world.record), unbound: [] } : undefined;
+        const isConfirmed = yield* text === undefined
+          ? answer(true)
+          : write('record', () => {
+              world.record = text;
+              if (Object.keys(replace?.record.requests ?? {}).length > 0) return;
+              excuseLoss(world);
+              world.forced = undefined;
+            });
+        return isConfirmed ? { record: stored(), unbound: [] } : undefined;
       },
       announce: (announcement) => write('cluster', () => (site.announcement = announcement)),
       setScore: (score) => answer(((site.score = score), true)),
@@ -310,11 +371,14 @@ export class Game {
       resource: 'db',
       maxLagMs,
       isStrict: this.#isStrict,
+      needsStandby: false,
       meta: { clone_max: String(world.sites.length) },
       driver,
       cluster,
       marks: site.marks,
+      receipts: this.#receipts(site.server),
       now: () => now,
+      wallClock: () => 0,
       sleep: () => answer(void (now += 1000)),
       log: () => undefined,
     };

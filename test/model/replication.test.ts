@@ -6,26 +6,8 @@ import { parseRecord } from '../../packages/ra/contract/record-text.ts';
 import { redisModel } from '../../packages/simulator/src/world/databases/redis-model.ts';
 import type { ServerModel } from '../../packages/simulator/src/world/databases/server-model.ts';
 import { synchronousModel } from '../../packages/simulator/src/world/databases/synchronous-model.ts';
-import { actions, search } from './replication-search.ts';
+import { anyMove, search } from './replication-search.ts';
 import { Game, type Move, type World } from './replication-world.ts';
-
-const node = fc.nat(4);
-const mishap = fc.record({
-  at: fc.integer({ min: 1, max: 6 }),
-  kind: fc.constantFrom('killed', 'refused', 'unconfirmed'),
-});
-const anyMove: fc.Arbitrary<Move> = fc.oneof(
-  {
-    weight: 8,
-    arbitrary: fc.record({
-      type: fc.constantFrom('start', 'monitor', 'monitor', 'promote', 'replicate', 'replicate'),
-      node,
-    }),
-  },
-  { weight: 2, arbitrary: fc.record({ type: fc.constantFrom('write', 'write', 'write', 'lag') }) },
-  { weight: 1, arbitrary: fc.record({ type: fc.constantFrom('crash', 'powerCut', 'demote'), node }) },
-  { weight: 1, arbitrary: fc.record({ type: fc.constantFrom(...actions), node, mishap }) },
-);
 
 const faults = Number(process.env['REPLICATION_FAULTS'] ?? 1);
 
@@ -42,7 +24,7 @@ describe.for([
   test('loses none in long histories, and then gets all servers in sync by itself', async () => {
     const property = fc.property(
       fc.integer({ min: 2, max: 5 }),
-      fc.array(anyMove, { maxLength: 150, size: 'max' }),
+      fc.array(anyMove(4), { maxLength: 150, size: 'max' }),
       (count, moves) => {
         const game = new Game(model, isStrict);
         let world = game.formed(count);
@@ -65,7 +47,7 @@ describe.for([
         world,
       );
     const each = (type: 'monitor' | 'promote'): readonly Move[] => [0, 1, 2].map((one) => ({ type, node: one }));
-    const property = fc.property(fc.array(anyMove, { maxLength: 40, size: 'max' }), (moves) => {
+    const property = fc.property(fc.array(anyMove(4), { maxLength: 40, size: 'max' }), (moves) => {
       const before = play(formed, [...moves, ...each('monitor'), ...each('monitor')]);
       const primary = before.sites.findIndex(({ announcement }) => announcement === 'primary');
       if (primary !== before.promoted || game.promotable(before).length === 0) return;
@@ -77,8 +59,8 @@ describe.for([
 });
 
 test('a synchronous database loses no write if disks are restored, while one copy of it remains', async () => {
-  const restore = fc.record({ type: fc.constantFrom('crash', 'restore', 'restore'), node });
-  const moves = fc.array(fc.oneof({ weight: 4, arbitrary: anyMove }, { weight: 1, arbitrary: restore }), {
+  const restore = fc.record({ type: fc.constantFrom('crash', 'restore', 'restore'), node: fc.nat(4) });
+  const moves = fc.array(fc.oneof({ weight: 4, arbitrary: anyMove(4) }, { weight: 1, arbitrary: restore }), {
     maxLength: 150,
     size: 'max',
   });

@@ -57,7 +57,7 @@ export const targets: readonly Target[] = [
   {
     name: 'replication',
     files: ['packages/ra/{src,drivers}/replication/**'],
-    tests: ['packages/ra/test/{replication/*,mariadb-*,redis-*}.test.ts', 'test/model/replication.test.ts'],
+    tests: ['packages/ra/test/{replication/*,mariadb-*,redis-*}.test.ts', 'test/model/replication*.test.ts'],
   },
   {
     name: 'drivers',

@@ -132,7 +132,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'mariadb.otherEngines':
     'A MariaDB database has tables that do not use InnoDB, so a crash or a restart can break replication.',
   'redis.keptData':
-    'A Redis server has kept a data set that replication would have replaced. It stays until you delete it.',
+    'A Redis server has kept data that replication would have replaced. It stays until you delete it; only the next failover replaces `systole-last-failover`.',
   'replica.broken': 'A replica does not receive the changes of its primary, and cannot be promoted.',
   'replica.catchingUp': 'A replica is behind its primary. It is only a note while another replica is in sync.',
   'replica.differed':

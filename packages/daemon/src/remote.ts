@@ -40,7 +40,7 @@ async function main(): Promise<number> {
   const log = createLogger(settings.logLevel, node, cluster);
   await runExecutor({
     settings,
-    places: agentPlaces(settings, packages, await startAnnouncer(log)),
+    places: { ...agentPlaces(settings, packages, await startAnnouncer(log)), state: settings.state },
     log,
     listen: async (executor) => {
       const server = await listenForMembers(executor, settings, keys, log);

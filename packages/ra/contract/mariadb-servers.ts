@@ -114,6 +114,7 @@ export class Servers {
     return {
       PATH: '/usr/sbin:/usr/bin:/bin',
       HA_RSCTMP: join(this.work, `run-${node}`),
+      SYSTOLE_STATE: join(this.work, `state-${node}`),
       SYSTOLE_SOCKET: this.#sockets.get(node) ?? '',
       OCF_RESOURCE_INSTANCE: 'db',
       ...prefixed('OCF_RESKEY_', { ...this.parameters, config: join(this.work, `${node}.cnf`) }),

@@ -89,6 +89,7 @@ export class Pair {
       SYSTOLE_NODE: process.execPath,
       NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] ?? '',
       HA_RSCTMP: join(this.work, `run-${node}`),
+      SYSTOLE_STATE: join(this.work, `state-${node}`),
       SYSTOLE_SOCKET: join(this.work, `socket-${node}`),
       OCF_RESOURCE_INSTANCE: 'db',
       ...Object.fromEntries(

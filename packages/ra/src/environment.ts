@@ -44,6 +44,7 @@ export function baseEnvironment(places: AgentPlaces): Readonly<Record<string, st
     ...defined({
       SYSTOLE_SOCKET: places.socket,
       HA_RSCTMP: places.agentState,
+      SYSTOLE_STATE: places.state,
       SYSTOLE_ANNOUNCEMENTS: places.announcements,
       SYSTOLE_NODE: places.node,
     }),

@@ -27,6 +27,8 @@ export interface AgentPlaces {
   readonly socket?: string;
   /** `HA_RSCTMP`, where agents keep state until the next boot. Defaults to /run/resource-agents. */
   readonly agentState?: string;
+  /** `SYSTOLE_STATE`, the daemon's own state directory, which survives a reboot. */
+  readonly state?: string;
   /**
    * The directory in which agents request address announcements from the daemon. If absent, they announce addresses
    * themselves.

@@ -286,6 +286,7 @@ export class MariadbNodes {
     const environment = {
       PATH: '/usr/bin:/bin',
       HA_RSCTMP: join(this.work, `run-${node}`),
+      SYSTOLE_STATE: join(this.work, `state-${node}`),
       SYSTOLE_SOCKET: this.#sockets.get(node) ?? '',
       OCF_RESOURCE_INSTANCE: 'db',
       OCF_RESKEY_CRM_meta_on_node: node,

@@ -247,6 +247,7 @@ test.for([
   nodes.server('a').checkError = error;
   expect(await nodes.use('a', checkCommit)).toEqual({
     hasCommitted: error === undefined,
+    isPrompt: error === undefined || undefined,
     problem: problem && expect.stringMatching(problem),
   });
 });

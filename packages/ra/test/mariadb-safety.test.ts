@@ -1,7 +1,7 @@
 /** The `mariadb` agent obeys the synchronous rules. The contract tests show the same with real servers. */
 import { globSync, rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { observe } from '../agents/mariadb/driver.ts';
+import { memberOf, observe } from '../agents/mariadb/driver.ts';
 import { isContained, parseGtids, recordedPosition } from '../agents/mariadb/gtid.ts';
 import { checkFiles, hasFilesLostBy } from '../agents/mariadb/lost-files.ts';
 import { installCopy } from '../agents/mariadb/monitor.ts';
@@ -175,6 +175,23 @@ test('crash recovery removes commits only under another primary, and after the l
   }
   expect(nodes.launched.map((line) => /init-rpl-role=(\w+)/u.exec(line)?.[1])).toEqual(['SLAVE', 'MASTER']);
   expect(nodes.get('b/.systole/rewound/mariadb-bin.1')).toBeDefined();
+});
+
+test('crash recovery removes no commit of a primary that was alone', async () => {
+  const nodes = await replicating();
+  const receipt = {
+    record: parseRecord(nodes.record),
+    progress: { lineage: String(lineage), offset: 1 },
+    wasAlone: true,
+  };
+  createFiles(`${nodes.work}/b`, {
+    ibdata1: '',
+    'mariadb-bin.index': './mariadb-bin.1\n',
+    'mariadb-bin.1': `${' '.repeat(21)}\u0001`,
+  });
+  await nodes.use('b', (server) => server.instance.perform(memberOf(server).receipts.write(receipt)));
+  await nodes.use('b', launch);
+  expect(nodes.launched).toEqual([expect.stringContaining('init-rpl-role=MASTER')]);
 });
 
 test('a primary that was alone acknowledges no privileged write after its demotion', async () => {

@@ -99,11 +99,17 @@ test.for([
   ['an interrupted transfer has left its data intact', 1, 0, '2 300 memory'],
 ] as const)('the position of a replica after %s', async ([, keys, backlog, position]) => {
   const own = { ...replica, master_replid: fullId('new'), master_repl_offset: 300 };
-  const node = await open({ '127.0.0.1.INFO': info({ ...own, repl_backlog_active: 1 }), 'run/redis-db/synchronized': '' });
+  const node = await open({
+    '127.0.0.1.INFO': info({ ...own, repl_backlog_active: 1 }),
+    'run/redis-db/synchronized': '',
+  });
   await node.act('monitor');
   node.write('127.0.0.1.INFO', info({ ...own, db0: `keys=${keys}`, repl_backlog_active: backlog }));
   await node.act('monitor');
-  expect([node.read('db-position@b'), node.read('score@b')]).toEqual([position, backlog + keys > 0 ? '100' : '-INFINITY']);
+  expect([node.read('db-position@b'), node.read('score@b')]).toEqual([
+    position,
+    backlog + keys > 0 ? '100' : '-INFINITY',
+  ]);
 });
 
 describe('the position of an append-only file', () => {

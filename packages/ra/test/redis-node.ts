@@ -78,6 +78,7 @@ export async function open(files: Files, server = 'echo; exec sleep 600') {
     const environment = {
       PATH: `${work}:/usr/bin:/bin`,
       HA_RSCTMP: join(work, 'run'),
+      SYSTOLE_STATE: join(work, 'state'),
       SYSTOLE_SOCKET: socket,
       OCF_RESOURCE_INSTANCE: 'db',
       OCF_RESKEY_config: join(work, 'redis.conf'),

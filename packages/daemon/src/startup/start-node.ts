@@ -131,7 +131,7 @@ export async function startNode(
   const { cib, hasLostCib = false, isFromElsewhere = false, fencing } = known;
   const replicas = replicaPlaces(configuration, packages);
   const announcer = await startAnnouncer(log);
-  const places = { ...agentPlaces(configuration, packages, announcer), replicas };
+  const places = { ...agentPlaces(configuration, packages, announcer), replicas, state: configuration.state };
   publishVolumeSecret(configuration.socket, keys, log);
   const timeZone = localTimeZone(readlinkSync, process.env['TZ']);
   const { sockets, links } = preparedLinks(configuration);

@@ -1,10 +1,11 @@
 /** Finds the directories in which a service keeps state, and the storage that they are on. A failover leaves local ones behind. */
 import { lstat, opendir, readdir, readFile, readlink, realpath, stat } from 'node:fs/promises';
-import { basename, dirname, join, relative, resolve } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Installation } from '@systole/api';
 import { ignoreCodes, resourcesUnit, serverUnitPrefix } from '@systole/kernel';
 import { statOf } from '@systole/linux/processes/process-stat';
+import { bootMounts } from '@systole/linux/system/boot-mounts';
 import { isOpenForWriting } from '@systole/linux/system/open-files';
 import { type Mount, parseMounts } from '@systole/linux/system/separate-storage';
 import { type DataDirectory, isWithin } from '@systole/services/state/service-data';
@@ -145,20 +146,6 @@ export function dataMounts(directories: readonly DataDirectory[], mounts: readon
   return [...byPoint]
     .filter(([point]) => !systemMounts.has(point))
     .map(([point, storage]) => ({ point, isShared: storage === 'shared' }));
-}
-
-/**
- * The mount points that this machine mounts by itself, at boot or on access. Any other may be mounted by a service as it starts,
- * and so cannot be required before that.
- */
-export function bootMounts(fstab: string): ReadonlySet<string> {
-  const points = fstab.split('\n').flatMap((line) => {
-    const [source = '#', point = '', , options = ''] = line.trim().split(/\s+/u);
-    const list = options.split(',');
-    if (source.startsWith('#') || (list.includes('noauto') && !list.includes('x-systemd.automount'))) return [];
-    return point.startsWith('/') ? resolve(point.replaceAll('\\040', ' ')) : [];
-  });
-  return new Set(points);
 }
 
 export const readBootMounts = async (): Promise<ReadonlySet<string>> =>

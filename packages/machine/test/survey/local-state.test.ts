@@ -12,15 +12,9 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { parseMounts } from '@systole/linux/system/separate-storage';
+import { bootMounts } from '@systole/linux/system/boot-mounts';
 import { expect, onTestFinished, test } from 'vitest';
-import {
-  bootMounts,
-  dataMounts,
-  localState,
-  mayBeState,
-  pathOnHost,
-  stateDirectories,
-} from '../../src/survey/local-state.ts';
+import { dataMounts, localState, mayBeState, pathOnHost, stateDirectories } from '../../src/survey/local-state.ts';
 
 /** Everything in a temporary directory would be excluded, so the real rule has a test of its own. */
 const isData = (path: string): boolean => !/\.log$|\/cache\/|^\/run/u.test(path);

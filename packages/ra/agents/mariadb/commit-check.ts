@@ -71,6 +71,8 @@ async function tryCommit(server: MariadbServer, mayRepair: boolean): Promise<Obs
 
 export interface CommitVerdict {
   readonly hasCommitted: boolean;
+  /** The commit also began during this check, so every earlier transaction is on disk, and was confirmed. */
+  readonly isPrompt?: boolean;
   /** Why clients cannot write, once that is certain. */
   readonly problem?: string;
 }
@@ -88,6 +90,7 @@ export async function checkCommit(server: MariadbServer): Promise<CommitVerdict>
   const hasCommitted = count !== undefined && count !== before;
   if (hasCommitted) marks.delete('uncommitted');
   else if (!marks.has('uncommitted')) marks.set('uncommitted', String(now()));
+  if (hasCommitted && obstacle === undefined) return { hasCommitted, isPrompt: true };
   if (obstacle?.isTemporary === false) return { hasCommitted, problem: obstacle.text };
   if (overdueMs() <= settings.responseMs) return { hasCommitted };
   return {

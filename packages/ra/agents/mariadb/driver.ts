@@ -153,5 +153,4 @@ const driverOf = (server: MariadbServer): Driver => ({
   explain: (_problem, primary) => awaiting(explain(server, primary)),
 });
 
-export const memberOf = (server: MariadbServer): Member =>
-  server.instance.member(driverOf(server), server.settings.maxLagMs, server.settings.isStrict);
+export const memberOf = (server: MariadbServer): Member => server.instance.member(driverOf(server), server.settings);

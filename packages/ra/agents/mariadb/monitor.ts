@@ -1,11 +1,13 @@
 /** The monitor of `ocf:systole:mariadb`. */
 import { exitCode } from '@systole/kernel';
+import { hasMountReturned } from '../../drivers/replication/data-mount.ts';
 import { fullDisk, now } from '../../drivers/replication/instance.ts';
 import { reportLags } from '../../drivers/replication/lags.ts';
 import { hasLostLog, renewLineage } from '../../src/replication/actions.ts';
 import { scores, type Server, type Steps, type View } from '../../src/replication/member.ts';
 import { tendPrimary, tendUnreadablePrimary } from '../../src/replication/primary.ts';
 import { tendStandby } from '../../src/replication/standby.ts';
+import { noteCommitted } from '../../src/replication/stored-receipt.ts';
 import type { AgentAnswer } from '../../src/resident.ts';
 import { accounts } from './accounts.ts';
 import { isAwaitingStandby, waitsForStandbys } from './clients.ts';
@@ -129,7 +131,8 @@ async function monitorPrimary(server: MariadbServer, found: Server): Promise<Age
   await instance.attempt('listen for full copies', startSender(server));
   await instance.attempt('check the settings', enforcePrimarySettings(server));
   const isRefusing = await instance.attempt('check for a standby', refuseUnprotected(server, observed));
-  const { hasCommitted, problem } = await checkCommit(server);
+  const { hasCommitted, isPrompt, problem } = await checkCommit(server);
+  if (isPrompt === true) await instance.perform(noteCommitted(memberOf(server), observed));
   const failure = hasCommitted ? undefined : await diskFailure(server);
   if (failure !== undefined) return await cannotWrite(server, failure);
   if (isRefusing === true) {
@@ -194,6 +197,11 @@ export async function monitor(server: MariadbServer): Promise<AgentAnswer> {
   const { marks, cluster } = instance;
   if (!marks.has('pid')) return { code: exitCode.notRunning };
   if (instance.pid === undefined && !marks.has('rewinding')) return await exited(server);
+  if (hasMountReturned(marks)) {
+    instance.call.log(`restarting MariaDB, because ${marks.get('unmounted')} has been mounted`);
+    await launch(server);
+    return await awaitStart(server);
+  }
   const full = await fullDisk(server.layout.directory);
   const verdict = full === undefined ? undefined : await cannotWrite(server, full);
   if (verdict !== undefined && marks.has('hung')) return verdict;

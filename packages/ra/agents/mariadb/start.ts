@@ -5,10 +5,12 @@ import { exitCode } from '@systole/kernel';
 import { missingCredentials } from '../../drivers/replication/credentials.ts';
 import { fullDisk, now, readOwnedFile } from '../../drivers/replication/instance.ts';
 import { launchServer } from '../../drivers/replication/launcher.ts';
+import { recallData } from '../../drivers/replication/receipts.ts';
 import { isTrue } from '../../src/ocf-values.ts';
 import { announceStart, rememberExpected } from '../../src/replication/actions.ts';
 import { type MariadbOptions, unsafeOptions } from '../../src/replication/mariadb-options.ts';
 import { otherPrimary, standbysInSync, type View } from '../../src/replication/member.ts';
+import { mayHaveSoleCopy } from '../../src/replication/receipt.ts';
 import { tendStandby } from '../../src/replication/standby.ts';
 import type { AgentAnswer } from '../../src/resident.ts';
 import { clientOptions, initStatements } from './accounts.ts';
@@ -101,6 +103,7 @@ export async function launch(server: MariadbServer): Promise<View> {
   rememberExpected(member);
   instance.marks.set('layout', JSON.stringify(layout));
   instance.marks.set('starting', '');
+  await recallData(instance, layout.directory);
   await prepareData(server);
   const view = await instance.cluster.view();
   // It could have the newest data, and would then be promoted again.
@@ -115,6 +118,7 @@ export async function launch(server: MariadbServer): Promise<View> {
   const rewinds =
     crashed !== undefined &&
     otherPrimary(instance, view) !== undefined &&
+    !mayHaveSoleCopy(member.receipts.read(), view.record) &&
     !(await hasUnsyncedWrites(server)) &&
     (await saveLogs(server));
   if (rewinds) instance.marks.set('rewinding', '');

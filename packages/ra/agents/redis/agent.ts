@@ -1,5 +1,6 @@
 /** `ocf:systole:redis`: a Redis or Valkey server in a promotable clone. The replication core decides; this agent runs the server. */
 import { exitCode } from '@systole/kernel';
+import { hasMountReturned } from '../../drivers/replication/data-mount.ts';
 import { abortable, Instance, now } from '../../drivers/replication/instance.ts';
 import * as replication from '../../src/replication/actions.ts';
 import { wordsOf } from '../../src/replication/member.ts';
@@ -10,7 +11,7 @@ import { verifyGate } from './gate.ts';
 import { applySettings, monitor } from './monitor.ts';
 import { isInfo, RedisServer } from './server.ts';
 import { readSettings } from './settings.ts';
-import { launch, listenPollMs, start, validate } from './start.ts';
+import { finish, launch, listenPollMs, start, validate } from './start.ts';
 import { stop } from './stop.ts';
 
 /** How long a demotion waits for a server that it had to restart. */
@@ -67,13 +68,22 @@ async function restart(server: RedisServer): Promise<AgentAnswer> {
   return stopped.code === exitCode.ok ? await start(server) : stopped;
 }
 
+async function check(server: RedisServer): Promise<AgentAnswer> {
+  const { instance } = server;
+  if (instance.pid === undefined || !hasMountReturned(instance.marks)) return await monitor(server);
+  instance.call.log(`restarting Redis, because ${instance.marks.get('unmounted')} has been mounted`);
+  if (!(await instance.kill())) return { code: exitCode.generic, reason: 'Redis is still running after SIGKILL' };
+  await launch(server);
+  return await finish(server);
+}
+
 const actions = new Map(
   Object.entries({
     start,
     stop,
     restart,
-    status: monitor,
-    monitor,
+    status: check,
+    monitor: check,
     promote,
     demote,
     notify,

@@ -68,5 +68,4 @@ function driverOf(server: RedisServer): Driver {
   };
 }
 
-export const memberOf = (server: RedisServer): Member =>
-  server.instance.member(driverOf(server), server.settings.maxLagMs);
+export const memberOf = (server: RedisServer): Member => server.instance.member(driverOf(server), server.settings);

@@ -5,6 +5,7 @@ import { exitCode } from '@systole/kernel';
 import { missingCredentials } from '../../drivers/replication/credentials.ts';
 import { now } from '../../drivers/replication/instance.ts';
 import { launchServer } from '../../drivers/replication/launcher.ts';
+import { recallData } from '../../drivers/replication/receipts.ts';
 import { isTrue } from '../../src/ocf-values.ts';
 import { announceStart, rememberExpected } from '../../src/replication/actions.ts';
 import type { AgentAnswer } from '../../src/resident.ts';
@@ -59,6 +60,7 @@ export async function launch(server: RedisServer): Promise<void> {
   instance.createRuntime();
   server.useConfiguredCommands();
   rememberExpected(member);
+  await recallData(instance, settings.directory);
   if (instance.call.args[0] !== 'demote') instance.marks.set('starting', '');
   const options = `--daemonize no --supervised no --replica-read-only yes --repl-backlog-ttl 0 --replica-announce-port ${settings.port}`;
   const argv = [settings.program, settings.config, ...options.split(' '), '--pidfile', '', '--replicaof', ...nowhere];
@@ -122,7 +124,7 @@ export async function start(server: RedisServer): Promise<AgentAnswer> {
 }
 
 /** A start that was interrupted is repeated, and must still wait for the server. */
-async function finish(server: RedisServer): Promise<AgentAnswer> {
+export async function finish(server: RedisServer): Promise<AgentAnswer> {
   const answer = await awaitStart(server);
   server.instance.marks.delete('starting');
   return answer;

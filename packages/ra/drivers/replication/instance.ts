@@ -15,6 +15,7 @@ import { signalAll } from '../systemd/processes.ts';
 import { ClusterTools } from './cluster.ts';
 import { runTool } from './daemon.ts';
 import { marksIn } from './marks.ts';
+import { receiptsOf } from './receipts.ts';
 import { awaiting, perform } from './steps.ts';
 
 /** A database cannot allocate its next log segment with less free space than this. */
@@ -102,19 +103,22 @@ export class Instance {
     return new Instance(this.call, `${this.#kind}.${name}`, this.user, this.self);
   }
 
-  member(driver: Driver, maxLagMs: number, isStrict = false): Member {
+  member(driver: Driver, { maxLagMs, isStrict }: Pick<Member, 'maxLagMs' | 'isStrict'>): Member {
     const { self, resource, cluster, marks, call } = this;
     const wait = (ms: number): Steps => awaiting(this.sleep(ms));
     return {
       self,
       resource,
       maxLagMs,
-      isStrict,
+      isStrict: isStrict && driver.guarantee === 'synchronous',
+      needsStandby: isStrict,
       meta: call.meta,
       driver,
       cluster,
       marks,
+      receipts: receiptsOf(this),
       now,
+      wallClock: Date.now,
       sleep: wait,
       log: call.log,
     };

@@ -56,7 +56,7 @@ function* takeOver(member: Member, server: Server): Steps {
   const objection = objectionIn(member, view, isForced);
   if (objection !== undefined) throw new Error(`cannot be promoted: ${objection.text}`);
   forgetStandbys(member);
-  marks.delete('offset');
+  for (const name of ['offset', 'unmounted', 'current-at']) marks.delete(name);
   if (isForced) marks.set('forced', '');
   // A synchronous server acknowledges nothing until its term is recorded.
   const required = driver.guarantee === 'synchronous' ? 1 : 0;

@@ -3,6 +3,7 @@
  * the agents and the simulator run the same code.
  */
 import type { Copies, CopiesRequest, CopyRecord } from './copy-record.ts';
+import type { Receipt } from './receipt.ts';
 import type { Announcement, Guarantee, Position, ReplicationRecord } from './record.ts';
 import type { Kept, Relation } from './rejoin.ts';
 import type { Gate, Replica } from './standbys.ts';
@@ -110,6 +111,12 @@ export interface Marks {
   keys(): Iterable<string>;
 }
 
+/** The node's receipt outlasts the server's process and the machine's boot. A write never fails, but may not reach the disk. */
+export interface Receipts {
+  read(): Receipt | undefined;
+  write(receipt: Receipt): Steps;
+}
+
 export interface Member {
   readonly self: string;
   /** The ID of the primitive. */
@@ -117,13 +124,18 @@ export interface Member {
   readonly maxLagMs: number;
   /** Whether a synchronous primary must not continue alone. Its standbys then sync each write before they confirm it. */
   readonly isStrict: boolean;
+  /** Whether the primary refuses writes while it has no standby, whatever the guarantee. */
+  readonly needsStandby: boolean;
   /** The operation's meta attributes, with the lists of a notification. */
   readonly meta: Readonly<Record<string, string>>;
   readonly driver: Driver;
   readonly cluster: Cluster;
   readonly marks: Marks;
+  readonly receipts: Receipts;
   /** A monotonic time in milliseconds. */
   readonly now: () => number;
+  /** Unix time in milliseconds. It is only shown to the operator. */
+  readonly wallClock: () => number;
   readonly sleep: (ms: number) => Steps;
   readonly log: (line: string) => void;
 }

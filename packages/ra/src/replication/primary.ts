@@ -15,6 +15,7 @@ import {
   union,
   type Voting,
 } from './standbys.ts';
+import { notePrimary } from './stored-receipt.ts';
 import { boundAmong, replaceRecord } from './stored-record.ts';
 
 const handoverPollMs = 10;
@@ -170,6 +171,7 @@ export function* tendPrimary(member: Member, server: Server, view: View, isPromo
   if (view.record.history[0] === server.lineage) yield* driver.checkpoint(false);
   const chosen = voting ? synchronousStandbys(voting) : { inSync: current, voters: [] };
   const record = yield* writeRecord(member, server, view, chosen);
+  if (record !== undefined) yield* notePrimary(member, record, server);
 
   const former = isPromotion ? [] : view.record.members.filter((node) => node !== self);
   const isDropped = (node: string): boolean => record?.members.includes(node) === false && !current.includes(node);

@@ -13,8 +13,10 @@ import {
   type View,
   wordsOf,
 } from './member.ts';
+import { lastCurrentAt, mayHaveSoleCopy } from './receipt.ts';
 import { type Announcement, formatAnnouncement } from './record.ts';
-import { planRejoin, planRequestedRejoin } from './rejoin.ts';
+import { type Kept, planRejoin, planRequestedRejoin } from './rejoin.ts';
+import { acceptMovedData, noteRecord, noteStandby, raiseFloor, restoreRecord } from './stored-receipt.ts';
 import { endRequest, isRequested } from './stored-record.ts';
 
 /** A new link is usually established within this time, so that the same operation can report it. */
@@ -59,8 +61,10 @@ function* finalPosition(member: Member, server: Server, view: View): Steps<Annou
   return yield* driver.position(provenanceOf(member, view));
 }
 
-function* announcePosition(member: Member, server: Server, view: View): Steps<View> {
-  const position = yield* finalPosition(member, server, view);
+function* announcePosition(member: Member, server: Server, earlier: View): Steps<View> {
+  const position = yield* finalPosition(member, server, earlier);
+  const view = typeof position === 'object' ? yield* raiseFloor(member, earlier, position) : earlier;
+  if (typeof position === 'object') acceptMovedData(member, view, position);
   const announced = view.announcements.get(member.self);
   if (announced !== undefined && formatAnnouncement(announced) === formatAnnouncement(position)) return view;
   if (!(yield* member.cluster.announce(position))) throw new Error('cannot publish the replication position');
@@ -80,7 +84,7 @@ const electionOf = ({ driver, isStrict, marks, meta }: Member, view: View): Elec
  */
 export function* enterElection(member: Member, server: Server, earlier: View): Steps<View> {
   const { self, driver, cluster, marks } = member;
-  const view = yield* announcePosition(member, server, earlier);
+  const view = yield* announcePosition(member, server, yield* restoreRecord(member, earlier));
   if (!marks.has('applying')) return view;
   const isCandidate = view.record.members.includes(self) || objectionTo(electionOf(member, view), self) === undefined;
   if (!isCandidate && !isRequested(member, view, 'promote')) return view;
@@ -88,11 +92,16 @@ export function* enterElection(member: Member, server: Server, earlier: View): S
   return yield* announcePosition(member, yield* driver.observe(), yield* cluster.read());
 }
 
+const describeMount = ({ marks }: Member): string => `${marks.get('unmounted')} is not mounted`;
+
 export function objectionIn(member: Member, view: View, isForced: boolean): Objection | undefined {
   const { self, marks } = member;
   if (view.announcements.get(self) === 'loading' || marks.has('applying'))
     return { text: 'it is loading its data', awaits: 'election' };
-  return isForced ? undefined : objectionTo(electionOf(member, view), self);
+  if (isForced) return undefined;
+  return marks.has('unmounted')
+    ? { text: describeMount(member), awaits: 'data' }
+    : objectionTo(electionOf(member, view), self);
 }
 
 function describe(member: Member, view: View, { text, awaits, newer }: Objection): string {
@@ -107,12 +116,21 @@ function describe(member: Member, view: View, { text, awaits, newer }: Objection
     : `broken: ${text}; ${newer} has newer data`;
 }
 
+/** While only an operator can promote the server, the mark `current-at` tells them the age of its data. */
+function noteAge({ self, marks, receipts }: Member, { announcements, record }: View, isBlocked: boolean): void {
+  const own = announcements.get(self);
+  const at = isBlocked && typeof own === 'object' ? lastCurrentAt(receipts.read(), record, own) : undefined;
+  if (at === undefined) marks.delete('current-at');
+  else marks.set('current-at', String(at));
+}
+
 /** The score comes first, because a command that sees the report may move the primary immediately. */
 export function* vote(member: Member, view: View): Steps {
   const isForced = isRequested(member, view, 'promote');
   const objection = objectionIn(member, view, isForced);
   yield* member.cluster.setScore(objection ? scores.never : isForced ? scores.primary : scores.standby);
   yield* report(member, view, objection ? describe(member, view, objection) : 'in-sync');
+  noteAge(member, view, objection !== undefined && objection.awaits !== 'election');
 }
 
 function* leaveElection({ self, cluster }: Member, view: View): Steps {
@@ -125,25 +143,61 @@ const mayRejoin = (member: Member, view: View): boolean =>
   isRequested(member, view, 'rejoin') &&
   (member.isStrict || ![...view.record.members, ...view.record.voters].includes(member.self));
 
+/** Whether the primary would refuse writes for as long as this server does not replicate. */
+const isIndispensable = ({ self, needsStandby }: Member, { reports }: View, primary: string): boolean =>
+  needsStandby &&
+  [...reports].every(([node, state]) => node === self || node === primary || state.startsWith('broken'));
+
+/** A copy would fill the disk below the mount point, and disappear under the next mount. Returns the report in that case. */
+function refuseUnmounted(member: Member, view: View, primary: string): string | undefined {
+  const { self, resource, marks } = member;
+  if (!marks.has('unmounted')) return undefined;
+  if (!mayRejoin(member, view) && !isIndispensable(member, view, primary))
+    return `broken: ${describeMount(member)}; mount it or, to copy the data without it, run: systole service rejoin ${resource} ${self}`;
+  member.log(`${describeMount(member)}, so the data is copied to the file system below it`);
+  marks.delete('unmounted');
+  return undefined;
+}
+
+/** Returns why the server must not follow the primary. `isRequired`: the data is kept whole, even if that prevents all writes. */
+function* keepData(
+  member: Member,
+  view: View,
+  primary: string,
+  kind: Kept,
+  isRequired: boolean,
+): Steps<string | undefined> {
+  const failure = yield* member.driver.keep(kind, primary);
+  if (failure === undefined) return undefined;
+  if (kind === 'dataset' && (isRequired || !isIndispensable(member, view, primary)))
+    return `broken: this server has other data than ${primary}, and ${failure}`;
+  member.log(`cannot keep the ${kind === 'writes' ? 'writes' : 'data set'} that ${primary} may lack: ${failure}`);
+  return kind === 'dataset' ? yield* keepData(member, view, primary, 'writes', false) : undefined;
+}
+
 /** Begins to replicate, unless that would destroy what may be the only copy of some data. Returns the report in that case. */
 function* rejoin(member: Member, view: View, primary: string): Steps<string | undefined> {
   const { self, driver, marks } = member;
   const provenance = provenanceOf(member, view);
   const { relation, offset, cause, mayBeSoleCopy = false } = yield* driver.compare(primary, provenance);
-  const { term } = yield* driver.position(provenance);
+  const position = yield* driver.position(provenance);
+  const { term } = position;
+  acceptMovedData(member, view, position);
+  const unmounted = refuseUnmounted(member, view, primary);
+  if (unmounted !== undefined) return unmounted;
   const isAsked = mayRejoin(member, view);
   // Only a primary that responds has an offset, or is known to contain this data.
   const hasResponded = relation !== 'unknown' || offset > 0;
+  const isDiscarded = mayBeSoleCopy || term < view.record.forced;
   const plan = isAsked
     ? planRequestedRejoin(hasResponded)
-    : planRejoin(driver.guarantee, relation, term, mayBeSoleCopy || term < view.record.forced);
+    : planRejoin(driver.guarantee, relation, term, isDiscarded || mayHaveSoleCopy(member.receipts.read(), view.record));
   if (plan === undefined)
     return cause ? `broken: ${cause}` : `catching-up: waiting for ${primary} to accept this replica`;
   if (plan.keep !== undefined && !marks.has('kept')) {
-    const failure = yield* driver.keep(plan.keep, primary);
-    if (failure !== undefined && plan.keep === 'dataset')
-      return `broken: this server has other data than ${primary}, and ${failure}`;
-    if (failure !== undefined) member.log(`cannot keep the writes that ${primary} may lack: ${failure}`);
+    const isRequired = isAsked || term === 0 || (driver.guarantee === 'synchronous' && isDiscarded);
+    const refusal = yield* keepData(member, view, primary, plan.keep, isRequired);
+    if (refusal !== undefined) return refusal;
     marks.set('kept', '');
   }
   yield* leaveElection(member, view);
@@ -230,6 +284,8 @@ function isFollowing({ marks }: Member, server: Server, { record }: View, primar
 function* follow(member: Member, observed: Server, view: View, primary: string): Steps<Server> {
   const { self, driver, cluster, marks } = member;
   let server = observed;
+  marks.delete('current-at');
+  yield* noteRecord(member, view.record);
   if (isBusy(server) || (isFollowing(member, server, view, primary) && !mayRejoin(member, view))) {
     if (!cannotVote(member, server)) yield* leaveElection(member, view);
     else if (view.announcements.get(self) !== 'loading') yield* cluster.announce('loading');
@@ -250,6 +306,7 @@ function* follow(member: Member, observed: Server, view: View, primary: string):
   if (server.link !== 'down') {
     marks.delete('kept');
     yield* driver.checkpoint(false);
+    if (!server.isLoading && server.lineage === view.record.history[0]) yield* noteStandby(member, view.record, server);
   }
   if (server.isCopying || server.isLoading || server.link === 'up') marks.set('following', String(member.now()));
   yield* publishVerdict(member, server, view, primary);

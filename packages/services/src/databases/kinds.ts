@@ -33,6 +33,8 @@ export interface KindDescription {
   readonly addressParameter?: string;
   /** With this parameter, the agent runs in a mode that no definition describes. */
   readonly foreignParameter?: string;
+  /** What a replication offset counts, in the singular. */
+  readonly offsetUnit?: string;
   /** In seconds. */
   readonly timeouts: Readonly<
     Record<'start' | 'stop' | 'promote' | 'demote' | 'notify' | 'monitor' | 'monitorPromoted', number>
@@ -106,6 +108,7 @@ const postgresql: KindDescription = {
 const mariadb: KindDescription = {
   title: 'MariaDB',
   agent: 'mariadb',
+  offsetUnit: 'transaction',
   packages: 'mariadb-server and mariadb-backup',
   options: { strict: 'strict', databases: true },
   parameters: {},
@@ -125,6 +128,7 @@ const isUsualRedis = (config = ''): boolean => /^(?:\/etc\/(redis|valkey)\/\1\.c
 const redis: KindDescription = {
   title: 'Redis',
   agent: 'redis',
+  offsetUnit: 'byte',
   packages: 'redis-server or valkey-server',
   options: { tls: 'tls', strict: 'strict', 'server-config': true },
   parameters: { appendonly: 'true' },

@@ -19,9 +19,9 @@ import {
   withPromotion,
   withRejoin,
 } from '@systole/cib';
-import { listed, printable, sh, SystoleError } from '@systole/kernel';
+import { counted, listed, printable, sh, SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
-import { parseAnnouncement, replicationRecordOf } from '@systole/ra/replication/record';
+import { parseAnnouncement, type Position, replicationRecordOf } from '@systole/ra/replication/record';
 import { databaseKinds } from '../databases/kinds.ts';
 import { primaryOf, serverRow } from '../definition/database-servers.ts';
 import { needManagedOn } from './database-standbys.ts';
@@ -74,14 +74,50 @@ function refuseIfHeldBack({ cib, report, database, node }: Recovery): void {
   needManagedOn({ status: report, cib }, name, [node], { mayBeStopped: true });
 }
 
+function positionOn({ cib, database }: Recovery, node: string): Position | undefined {
+  const announcement = parseAnnouncement(attributesOn(cib, node).get(`${database.resource}-position`) ?? '');
+  return typeof announcement === 'object' ? announcement : undefined;
+}
+
 /** Where the data on a node ends. A server publishes that while it has no primary to follow. */
-export function endOfData({ cib, database: { resource, protocol } }: Recovery, node: string): string | undefined {
+export function endOfData(recovery: Recovery, node: string): string | undefined {
+  const [{ cib }, { resource, protocol }] = [recovery, recovery.database];
   if (protocol === 'assignment') {
     const end = attributesOn(cib, node).get(`${resource}-data-end`);
     return end && printable(end);
   }
-  const position = parseAnnouncement(attributesOn(cib, node).get(`${resource}-position`) ?? '');
-  return typeof position === 'object' ? `offset ${position.offset} of term ${position.term}` : undefined;
+  const position = positionOn(recovery, node);
+  if (position === undefined) return undefined;
+  const place = `offset ${position.offset} of term ${position.term}`;
+  const currentAt = new Date(Number(attributesOn(cib, node).get(`${resource}-current-at`)));
+  return Number.isNaN(currentAt.getTime())
+    ? place
+    : `${place}, and was last current at ${currentAt.toISOString().replace('T', ' ').slice(0, 19)} UTC`;
+}
+
+/** How far a server of the replication core is known to be behind. A primary that has not answered has probably written more. */
+function describeGap(recovery: Recovery, record: CopyRecord): readonly string[] {
+  const { cib, database, node } = recovery;
+  const own = positionOn(recovery, node);
+  if (database.protocol !== 'election' || own === undefined) return [];
+  const { term, floor, members } = replicationRecordOf(record);
+  const [last] = members;
+  if (last === undefined) return [];
+  const reached = `The last primary, ${last}, had reached at least offset ${floor} of term ${term}.`;
+  if (own.term === 0)
+    return [
+      reached,
+      own.offset === 0 ? `${node} has no data at all.` : `No recent primary has written the data on ${node}.`,
+    ];
+  const others = cib.configuration.nodes.flatMap(({ name }) => positionOn(recovery, name) ?? []);
+  const gap = Math.max(floor, ...others.filter((one) => one.term >= own.term).map(({ offset }) => offset)) - own.offset;
+  const agent = allPrimitives(cib.configuration.resources).find(({ id }) => id === database.resource)?.agent;
+  const unit = Object.values(databaseKinds).find((kind) => kind.agent === agent?.type)?.offsetUnit;
+  return [
+    reached,
+    ...(gap > 0 && unit !== undefined ? [`${node} lacks at least ${counted(gap, unit)}.`] : []),
+    ...(positionOn(recovery, last) === undefined ? [`How much more ${last} has written is unknown.`] : []),
+  ];
 }
 
 /** @throws SystoleError if no server may be promoted now, whatever its data. */
@@ -118,13 +154,10 @@ function describeLoss(recovery: Recovery, record: CopyRecord): string {
     throw refused(
       `the server on ${node} is not running, or has not loaded its data; for the cause, see: systole status`,
     );
-  const [last] = currentCopies(record);
-  const { term, floor } = replicationRecordOf(record);
-  const isAhead = database.protocol === 'election' && last !== undefined;
   return [
     `The data on ${node} ends at ${end}.`,
-    ...(isAhead ? [`The last primary, ${last}, had reached at least offset ${floor} of term ${term}.`] : []),
     'Every later write will be lost, even if it was acknowledged.',
+    ...describeGap(recovery, record),
     ...cib.configuration.nodes.flatMap(({ name }) => {
       const other = name === node ? undefined : endOfData(recovery, name);
       return other === undefined ? [] : `The data on ${name} ends at ${other}.`;

@@ -86,6 +86,33 @@ test('a promotion is offered exactly if no other server may be a primary, and sh
   );
 });
 
+test.for([
+  [
+    'mariadb',
+    '2 70 snapshot',
+    /last current at 2027-01-02 03:04:05 UTC\. .* n1 lacks at least 30 transactions\. How much more n2/u,
+  ],
+  ['redis', '1 60 aof', /n1 lacks at least 40 bytes\./u],
+  ['redis', '0 0 snapshot', /n1 has no data at all\./u],
+] as const)('the promotion of %s at %s shows how much would be lost', ([agent, position, loss]) => {
+  const configuration = configured(
+    `node n1\nnode n2\nnode n3\nprimitive db ocf:systole:${agent}\nclone dbs db meta promotable=true`,
+  );
+  const attributes = {
+    n1: { 'db-position': position, 'db-current-at': String(Date.UTC(2027, 0, 2, 3, 4, 5)) },
+    n3: { 'db-position': '2 100 snapshot' },
+  };
+  const states = Object.entries(attributes).map(([id, values]) => {
+    const pairs = Object.entries(values).map(([name, value]) => ({ name, value }));
+    return { id, transientAttributes: [{ pairs }], history: [] };
+  });
+  const record: CopyRecord = { copies: { n2: 'primary' }, requests: {}, details: { term: '2', offset: '90' } };
+  const cib: Cib = { ...emptyCib, configuration, status: { nodes: states, tickets: [], copies: { db: record } } };
+  const report = { quorate: true, nodes: [{ name: 'n1', state: 'online' }], resources: [] } as unknown as StatusReport;
+  const recovery = { cib, report, database: recordedDatabases(configuration)[0], node: 'n1' } as Recovery;
+  expect(planPromotion(recovery).consequences).toMatch(loss);
+});
+
 test('a copy is replaced only beside a running primary that the record names', async () => {
   await fc.assert(
     fc.property(situations, ({ servers, record, recovery }) => {

@@ -4,9 +4,11 @@ import { announceStart, demote, notify, promote, rememberExpected, withdraw } fr
 import type { Member, Steps } from '@systole/ra/replication/member';
 import { tendPrimary } from '@systole/ra/replication/primary';
 import { tendStandby } from '@systole/ra/replication/standby';
+import { noteCommitted } from '@systole/ra/replication/stored-receipt';
 
 export interface ServerControl {
   readonly isRunning: () => boolean;
+  readonly hasWaitingWrites: () => boolean;
   /** Clears the marks too. */
   readonly start: () => void;
   readonly stop: () => void;
@@ -29,11 +31,14 @@ function* succeeds(steps: Steps<unknown>): Steps<boolean> {
   }
 }
 
-function* tend(member: Member): Steps {
+function* tend(member: Member, control: ServerControl): Steps {
   const server = yield* member.driver.observe();
   const view = yield* member.cluster.read();
-  if (server.isPrimary) yield* tendPrimary(member, server, view);
-  else {
+  if (server.isPrimary) {
+    yield* tendPrimary(member, server, view);
+    // This stands for the monitor's own commit, which succeeds once every earlier write has been confirmed.
+    if (member.driver.guarantee === 'synchronous' && !control.hasWaitingWrites()) yield* noteCommitted(member, server);
+  } else {
     member.marks.delete('promoted');
     yield* tendStandby(member, server, view);
   }
@@ -43,7 +48,7 @@ function* start(member: Member, control: ServerControl): Steps {
   yield* announceStart(member);
   control.start();
   rememberExpected(member);
-  yield* succeeds(tend(member));
+  yield* succeeds(tend(member, control));
 }
 
 function* stop(member: Member, control: ServerControl): Steps {
@@ -66,7 +71,7 @@ export function* operate(member: Member, control: ServerControl, action: string)
   } else if (action === 'monitor') {
     if (!(yield* succeeds(member.driver.observe())))
       return member.marks.has('promoted') ? exitCode.failedPromoted : exitCode.generic;
-    yield* succeeds(tend(member));
+    yield* succeeds(tend(member, control));
     return member.marks.has('promoted') ? exitCode.promoted : exitCode.ok;
   } else if (action === 'notify') yield* succeeds(notify(member));
   else if ((action === 'promote' || action === 'demote') && !(yield* succeeds(changeRole(member, action)))) {

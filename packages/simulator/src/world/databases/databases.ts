@@ -28,6 +28,7 @@ import {
   type Log,
   type ModelHost,
   type ModelServer,
+  receiptsOf,
   type ServerModel,
 } from './server-model.ts';
 import { synchronousModel } from './synchronous-model.ts';
@@ -215,6 +216,7 @@ export class Databases {
     };
     const control = {
       isRunning: () => server.process !== undefined,
+      hasWaitingWrites: () => server.process?.waiting.length !== 0,
       start: () => {
         marks.clear();
         marks.set('pid', '');
@@ -272,11 +274,14 @@ export class Databases {
       resource: definitionIn({ argv: [], environment }).instance,
       maxLagMs: databaseMaxLagMs,
       isStrict: false,
+      needsStandby: false,
       meta: Object.fromEntries(meta.map(([name, value]) => [name.slice(prefix.length), value])),
       driver: this.#model.driver(site.server, { ...this.#clock, command: () => this.#command(site), peer }),
       cluster: this.#cluster(site),
       marks: site.marks,
+      receipts: receiptsOf(site.server),
       now: () => events.now,
+      wallClock: () => events.now,
       sleep: (ms) => sleep(events, ms),
       log: () => undefined,
     };

@@ -1,5 +1,6 @@
 /** What the models of database servers have in common. Their state is plain data, so that a search can copy it. */
-import type { Driver, Steps } from '@systole/ra/replication/member';
+import type { Driver, Receipts, Steps } from '@systole/ra/replication/member';
+import type { Receipt } from '@systole/ra/replication/receipt';
 import type { Guarantee } from '@systole/ra/replication/record';
 import type { Gate } from '@systole/ra/replication/standbys';
 
@@ -58,7 +59,9 @@ export interface ModelServer {
   stored:
     | { readonly lineage: string; readonly offset: number; readonly keys: number; readonly length: number }
     | undefined;
+  /** The data sets that it keeps until an operator deletes them. */
   kept: readonly Log[];
+  receipt: Receipt | undefined;
   process: ServerProcess | undefined;
 }
 
@@ -67,7 +70,16 @@ export const blankServer = (node: string): ModelServer => ({
   log: undefined,
   stored: undefined,
   kept: [],
+  receipt: undefined,
   process: undefined,
+});
+
+export const receiptsOf = (server: ModelServer): Receipts => ({
+  read: () => server.receipt,
+  *write(receipt) {
+    yield* [];
+    server.receipt = receipt;
+  },
 });
 
 export const newProcess = (lineage: string, offset: number): ServerProcess => ({
@@ -172,9 +184,9 @@ export const commonDriver = (
     const other = host.peer(node)?.process;
     return other?.lineage === lineage ? other.offset : undefined;
   },
-  *keep() {
+  *keep(kind) {
     yield* reach(server, host);
-    server.kept = [...server.kept, server.log];
+    if (kind === 'dataset') server.kept = [...server.kept, server.log];
     return undefined;
   },
   *explain(problem) {
