@@ -21,6 +21,7 @@ interface Database {
   crash(node: string): Promise<void>;
   write(node: string): Promise<void>;
   count(node: string): Promise<number>;
+  isEmpty(node: string): Promise<boolean>;
 }
 
 const harnessOf = (one: Servers | Pair) => ({
@@ -44,6 +45,7 @@ async function mariadb(): Promise<Database & { readonly servers: Servers }> {
     crash: (node) => servers.crash(node),
     write: (node) => servers.insert(node),
     count: (node) => servers.rows(node),
+    isEmpty: async (node) => (await servers.sql(node, "SHOW DATABASES LIKE 'shop'")).length === 0,
   };
 }
 
@@ -59,6 +61,7 @@ async function redis(): Promise<Database & { readonly pair: Pair }> {
     },
     write: async (node) => expect(await pair.redis(node, 'INCR', 'orders')).toMatch(/^\d+$/u),
     count: async (node) => Number(await pair.redis(node, 'GET', 'orders')),
+    isEmpty: async (node) => (await pair.redis(node, 'DBSIZE')) === '0',
   };
 }
 
@@ -158,7 +161,7 @@ describe.for([
       await database.must(b, 'start');
       await untilBroken(database, b, a);
       expect(database.attribute('replication-db', b)).toContain(`${point} is not mounted`);
-      expect((await tryRun(['grep', '-rlw', 'orders', point])).stdout).toBe('');
+      expect(await database.isEmpty(b)).toBe(true);
       await mount();
       await untilMembers(database, a, b);
       await until('the write is applied', async () => (await database.count(b)) === 1, timeoutMs);
@@ -224,8 +227,32 @@ test(
     ).listen(port, a);
     onTestFinished(() => void newer.close());
     await once(newer, 'listening');
-    await until('the data is erased', async () => (await pair.redis(b, 'DBSIZE')) === '0', timeoutMs);
+    await until('the data is erased', () => database.isEmpty(b), timeoutMs);
     expect((await database.act(b, 'promote')).code).toBe(1);
     expect(database.attribute('db-position', b)).toBe('0 0 snapshot');
+  },
+);
+
+test(
+  'a Redis replica whose full copies keep failing says so, and keeps trying',
+  { ...skipIf(hasRedis.unmet), timeout: 120_000 },
+  async () => {
+    const database = await redis();
+    const { pair } = database;
+    await database.form();
+    await database.write(a);
+    await database.must(b, 'stop');
+    await untilMembers(database, a);
+    await pair.redis(a, 'CONFIG', 'SET', 'rdb-key-save-delay', '5000000');
+    await database.must(b, 'start');
+    const isReported = async (): Promise<boolean> => {
+      const { stderr } = await pair.act(b, 'monitor');
+      await pair.redis(a, 'CLIENT', 'KILL', 'TYPE', 'replica');
+      return stderr.includes('client-output-buffer-limit');
+    };
+    await until('the failures are reported', isReported, timeoutMs, 700);
+    await pair.redis(a, 'CONFIG', 'SET', 'rdb-key-save-delay', '0');
+    await untilMembers(database, a, b);
+    await database.must(b, 'monitor');
   },
 );

@@ -112,6 +112,24 @@ test.for([
   ]);
 });
 
+test.for([
+  ['alone', {}, [0, 0, 190, 190]],
+  ['beside another one that needs copies', { 'replication-db@c': 'catching-up' }, [0, 0, 0, 190]],
+] as const)('a replica reports full copies that keep failing, %s', async ([, files, codes]) => {
+  const node = await open({
+    'db-position@a': 'primary',
+    'run/redis-db/following': '0',
+    '127.0.0.1.INFO': info({ ...replica, master_host: 'a', master_port: 6379, master_sync_in_progress: 1 }),
+    ...files,
+  });
+  const results = [];
+  for (const copies of [10, 12, 13, 16]) {
+    node.write('a.INFO', info({ role: 'master', master_replid: fullId('new'), sync_full: copies }));
+    results.push((await node.act('monitor')).status);
+  }
+  expect(results).toEqual(codes);
+});
+
 describe('the position of an append-only file', () => {
   const restarted = {
     ...replica,

@@ -11,8 +11,8 @@ export const defects: Readonly<Record<OracleName, SoakDefect>> = {
   'acknowledged-writes': {
     name: 'a Redis standby is emptied when it is promoted',
     file: 'ra/agents/redis/driver.ts',
-    find: "promote: () => order('REPLICAOF', 'NO', 'ONE'),",
-    replace: "*promote() { yield* order('REPLICAOF', 'NO', 'ONE'); yield* order('FLUSHALL'); },",
+    find: "yield* order('REPLICAOF', 'NO', 'ONE');",
+    replace: "yield* order('REPLICAOF', 'NO', 'ONE'); yield* order('FLUSHALL');",
     options: ['--database', 'redis', '--only', 'standby'],
   },
   'single-copy': {

@@ -7,6 +7,8 @@ export interface Info extends Server, RedisHistory {
   readonly keys: number;
   /** It has one from its first replication until a full copy begins to replace its data. */
   readonly hasBacklog: boolean;
+  /** How many it has begun to send, to all replicas. */
+  readonly fullCopies: number;
   /** The address to which it connects. `upstream` is that node's name. */
   readonly upstreamHost: string | undefined;
   readonly upstreamPort: number;
@@ -71,6 +73,7 @@ export function parseInfo(text: string, port: number): Info | undefined {
     previousEnd: number('second_repl_offset'),
     replicas: replicasIn(lists(/^slave\d+$/u), port),
     keys: lists(/^db\d+$/u).reduce((sum, fields) => sum + (numberIn(fields.get('keys')) ?? 0), 0),
+    fullCopies: number('sync_full'),
     hasBacklog: number('repl_backlog_active') !== 0,
     aof: {
       isEnabled: number('aof_enabled') !== 0,

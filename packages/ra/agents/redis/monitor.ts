@@ -2,6 +2,7 @@
 import { exitCode } from '@systole/kernel';
 import { fullDisk, now } from '../../drivers/replication/instance.ts';
 import { reportLags } from '../../drivers/replication/lags.ts';
+import { awaiting } from '../../drivers/replication/steps.ts';
 import { withdraw } from '../../src/replication/actions.ts';
 import { standbysInSync, scores, type Steps, type View } from '../../src/replication/member.ts';
 import { tendPrimary, tendUnreadablePrimary } from '../../src/replication/primary.ts';
@@ -14,6 +15,7 @@ import { reportKept } from './files.ts';
 import { verifyGate } from './gate.ts';
 import type { Info } from './info.ts';
 import { linkProblem, updateLink } from './link.ts';
+import { repeatedCopies } from './repeated-copies.ts';
 import { isInfo, isUnreadable, type RedisServer } from './server.ts';
 import { checkKey } from './settings.ts';
 
@@ -38,10 +40,13 @@ export async function tendReplica(server: RedisServer, info: Info): Promise<stri
   const problem = await applySettings(server, info);
   const closedPort =
     problem === undefined ? await instance.attempt('update the replication link', updateLink(server, info)) : undefined;
-  const observed = await update(server, (view) => tendStandby(memberOf(server), info, view));
+  const observed = await update(server, function* (view) {
+    yield* tendStandby(memberOf(server), info, view);
+    return { failingCopies: yield* awaiting(repeatedCopies(server, info, view)) };
+  });
   if (problem !== undefined && observed === undefined && instance.cluster.isAvailable)
     await instance.perform(instance.cluster.report(`broken: ${problem}`));
-  return problem ?? closedPort;
+  return problem ?? closedPort ?? observed?.failingCopies;
 }
 
 /** A restart would not fix a changed password or a connection leak, and would hit all servers together. */

@@ -134,10 +134,10 @@ export class RedisServer implements Disposable {
   }
 
   /** The replication state of another node's server, if it responds in time. */
-  async readOn(node: string, timeoutMs: number): Promise<Info | undefined> {
+  async readOn(node: string, timeoutMs: number, section = 'replication'): Promise<Info | undefined> {
     const open = async (): Promise<Connection> => this.#connect(await this.#peer(node), this.instance.call.signal);
     const connection = await this.#peers.getOrInsertComputed(node, open);
-    const { type, text } = await connection.send(['INFO', 'replication'], timeoutMs);
+    const { type, text } = await connection.send(['INFO', section], timeoutMs);
     return type === 'answer' ? parseInfo(text, this.settings.port) : undefined;
   }
 
