@@ -92,6 +92,8 @@ export function* enterElection(member: Member, server: Server, earlier: View): S
   return yield* announcePosition(member, yield* driver.observe(), yield* cluster.read());
 }
 
+const serviceOf = ({ meta, resource }: Member): string => meta['systole_service'] || resource;
+
 const describeMount = ({ marks }: Member): string => `${marks.get('unmounted')} is not mounted`;
 
 export function objectionIn(member: Member, view: View, isForced: boolean): Objection | undefined {
@@ -105,7 +107,7 @@ export function objectionIn(member: Member, view: View, isForced: boolean): Obje
 }
 
 function describe(member: Member, view: View, { text, awaits, newer }: Objection): string {
-  const override = `systole service promote ${member.meta['systole_service'] || member.resource} ${member.self}`;
+  const override = `systole service promote ${serviceOf(member)} ${member.self}`;
   if (awaits === 'election') return `catching-up: ${text}`;
   if (awaits === 'servers')
     return `catching-up: ${text}. If fewer nodes run the database, set clone-max. To use this server's data, run: ${override}`;
@@ -150,10 +152,10 @@ const isIndispensable = ({ self, needsStandby }: Member, { reports }: View, prim
 
 /** A copy would fill the disk below the mount point, and disappear under the next mount. Returns the report in that case. */
 function refuseUnmounted(member: Member, view: View, primary: string): string | undefined {
-  const { self, resource, marks } = member;
+  const { self, marks } = member;
   if (!marks.has('unmounted')) return undefined;
   if (!mayRejoin(member, view) && !isIndispensable(member, view, primary))
-    return `broken: ${describeMount(member)}; mount it or, to copy the data without it, run: systole service rejoin ${resource} ${self}`;
+    return `broken: ${describeMount(member)}; mount it or, to copy the data without it, run: systole service rejoin ${serviceOf(member)} ${self}`;
   member.log(`${describeMount(member)}, so the data is copied to the file system below it`);
   marks.delete('unmounted');
   return undefined;
