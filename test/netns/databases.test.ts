@@ -1,5 +1,6 @@
 /** Short fixed cases of the database suite. `test/tiers/table.ts` divides them between CI and the gate. The search runs random ones. */
 import { expect, test } from 'vitest';
+import { overrideQuorum } from '../service-faults/databases/override-quorum.ts';
 import { databaseCase, deployments } from '../service-faults/databases/suite.ts';
 import { runFaults } from '../service-faults/trial.ts';
 import { buildDebianPackage } from '../support/build.ts';
@@ -51,3 +52,17 @@ for (const { name, settings, faults: names } of cases) {
       expect.soft(violations, [fault, ...notes].join('; ')).toEqual({});
   });
 }
+
+const pair = deployments.find((one) => one.name === 'redis-pair');
+if (pair === undefined) throw new Error('the database suite has no pair of Redis servers');
+const { setup } = databaseCase(pair, 1, { settings: /^$/u });
+const unmet = needs('/lib/systemd/systemd', 'ipmi_sim', 'fence_ipmilan', ...setup.needs).unmet;
+
+test(
+  'quorum force on a node that has missed a failover loses no later write',
+  { ...skipIf(notHere, unmet), timeout: 900_000 },
+  async () => {
+    const results = await Array.fromAsync(runFaults(setup, [overrideQuorum], await buildDebianPackage()));
+    expect(results.map(({ violations }) => violations)).toEqual([{}]);
+  },
+);

@@ -111,12 +111,13 @@ function describeGap(recovery: Recovery, record: CopyRecord): readonly string[] 
     ];
   const others = cib.configuration.nodes.flatMap(({ name }) => positionOn(recovery, name) ?? []);
   const gap = Math.max(floor, ...others.filter((one) => one.term >= own.term).map(({ offset }) => offset)) - own.offset;
+  const absent = members.filter((name) => positionOn(recovery, name) === undefined);
   const agent = allPrimitives(cib.configuration.resources).find(({ id }) => id === database.resource)?.agent;
   const unit = Object.values(databaseKinds).find((kind) => kind.agent === agent?.type)?.offsetUnit;
   return [
-    reached,
+    ...(own.term < term || own.offset < floor ? [reached] : []),
     ...(gap > 0 && unit !== undefined ? [`${node} lacks at least ${counted(gap, unit)}.`] : []),
-    ...(positionOn(recovery, last) === undefined ? [`How much more ${last} has written is unknown.`] : []),
+    ...(absent.length > 0 ? [`How much more there is on ${listed(absent)} is unknown.`] : []),
   ];
 }
 

@@ -90,7 +90,7 @@ test.for([
   [
     'mariadb',
     '2 70 snapshot',
-    /last current at 2027-01-02 03:04:05 UTC\. .* n1 lacks at least 30 transactions\. How much more n2/u,
+    /last current at 2027-01-02 03:04:05 UTC\. .* n1 lacks at least 30 transactions\. How much more there is on n2/u,
   ],
   ['redis', '1 60 aof', /n1 lacks at least 40 bytes\./u],
   ['redis', '0 0 snapshot', /n1 has no data at all\./u],
