@@ -40,7 +40,8 @@ export interface PreparerParts {
   readonly node: { readonly self: string; readonly cib: Cib };
   /** Whether the node's CIB is the cluster's. */
   readonly isCurrent: () => boolean;
-  readonly prepare: (preparation: Preparation, timeoutMs: number, signal: AbortSignal) => Promise<Prepared>;
+  /** Only for feature set 16: null after a downgrade of the package, whose task program does not know the task. */
+  readonly prepare: (preparation: Preparation, timeoutMs: number, signal: AbortSignal) => Promise<Prepared | null>;
   readonly publish: (update: FactRequest) => Promise<unknown>;
   readonly record: Backend['record'];
 }
@@ -149,6 +150,7 @@ export class NodePreparer {
       await earlier;
       const prepared = await this.#parts
         .prepare(preparation, timeoutMs, controller.signal)
+        .then((answer) => answer ?? Promise.reject(new Error('the package has been downgraded; restart the daemon')))
         .catch((error: unknown): Prepared => ({
           changes: [],
           problem: (error as Error).message,

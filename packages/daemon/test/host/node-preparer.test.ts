@@ -33,7 +33,7 @@ function nodeWith(text: string, last?: string) {
   });
   const node = { self: 'n1', cib: cibOf(text) };
   const runs: Preparation[] = [];
-  const result = { next: { changes: [], fingerprint: 'f', hasPasswords: true } as Prepared | Promise<Prepared> };
+  const result = { next: { changes: [], fingerprint: 'f', hasPasswords: true } as Prepared | Promise<Prepared> | null };
   const preparer = new NodePreparer({
     node,
     isCurrent: () => true,
@@ -96,6 +96,13 @@ test('a failure is reported instead of the rotation, and is retried less and les
   node.result.next = { changes: [], hasPasswords: true };
   await node.pass(20_000);
   expect([node.runs.length, node.report()]).toEqual([6, { moment: 'standby', rotation: 'b' }]);
+});
+
+test('a downgraded package that does not know the task is a problem, and no crash', async () => {
+  const node = nodeWith(mariadb(), 'start');
+  node.result.next = null;
+  await node.pass(1000);
+  expect(node.report()?.problem).toContain('downgraded');
 });
 
 test.each([
