@@ -46,6 +46,14 @@ export async function loadCluster(location: string, key: BackupKey): Promise<Uin
   return readFileSync(`${scratch.path}/${fileName}`);
 }
 
+/** A disaster recovery needs this file too. That there is none yet is reported by its uploads. @throws SystoleError if it is unreadable. */
+export async function testCluster(location: string, key: BackupKey): Promise<void> {
+  await loadCluster(location, key).catch((error: unknown) => {
+    if (error instanceof SystoleError && error.code === 'notFound') return;
+    throw new SystoleError('failed', `cannot restore the cluster's configuration: ${(error as Error).message}`);
+  });
+}
+
 /** When a cluster has last written there for this service, in Unix milliseconds. It does so twice a minute. */
 export async function lastUpload(location: string, key: BackupKey, service: string): Promise<number> {
   return headsOf(await (await Repository.open(location, key, service)).catalog())[0]?.until ?? 0;

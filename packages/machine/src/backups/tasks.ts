@@ -44,7 +44,8 @@ export async function runBackupTask(task: BackupTask, host: { readonly client: C
     case 'backup-take':
       return await backups.takeBackup();
     case 'backup-test':
-      return await backups.test(copyDirectory(`.test-${target.service}`));
+      await backups.test(copyDirectory(`.test-${target.service}`));
+      return await (await import('./cluster.ts')).testCluster(target.location, readKey());
     case 'backup-stage':
       return await backups.driver.stage(await backups.plan(task.input.at), task.input.id);
     case 'backup-unstage':

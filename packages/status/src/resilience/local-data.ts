@@ -50,7 +50,7 @@ export function withLocalData(losses: readonly Loss[], facts: LossFacts): readon
       .filter(({ servers }) => !servers.some((id) => stranded.includes(id)))
       .map(({ name, data: { directories, fix = '' } }): LossProblem => ({
         kind: 'data',
-        text: `${name} keeps data in ${listed(directories)} on a local disk, so another node would start it without that data`,
+        text: `${name} keeps data ${directories.length === 0 ? '' : `in ${listed(directories)} `}on a local disk, so another node would start it without that data`,
         fix,
       }));
     return problems.length === 0 ? loss : { ...loss, isSurvived: false, problems: [...loss.problems, ...problems] };

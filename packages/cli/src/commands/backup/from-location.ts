@@ -46,7 +46,11 @@ export async function refuseWhileWritten(
   configuration: Configuration,
   key: BackupKey,
 ): Promise<void> {
-  const targets = backupTargets(configuration);
+  // A location may have been lost with the site. The restore of its services then fails, and says why.
+  const all = backupTargets(configuration);
+  const readable = await Promise.allSettled(all.map(({ location, service }) => lastUpload(location, key, service)));
+  const others = all.filter((_, index) => readable[index]?.status === 'fulfilled');
+  const targets = others.length > 0 ? others : all;
   const latest = async (): Promise<number> =>
     Math.max(0, ...(await Promise.all(targets.map(({ location, service }) => lastUpload(location, key, service)))));
   const first = await latest();
