@@ -24,7 +24,7 @@ test.for([0.02, 0.1, 0.4])('a restart and a move finish although the DC loses po
   );
   expect(violation).toBeUndefined();
   const text = transcript.lines(8000, 60_000).join('\n');
-  expect(text).toMatch(/agent stop of web0[^]*resource restart web0 \(done\)[^]*resource move web0 \(done\)/);
+  expect(text).toMatch(/agent stop of web0[^]*resource restart web0 \(ended\)[^]*resource move web0 \(ended\)/);
 });
 
 test('of two clashing changes one is refused, and S48 notices if it is not', () => {
