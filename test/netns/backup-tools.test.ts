@@ -1,14 +1,17 @@
 /** The backup drivers on real servers and tools, without a cluster. The servers have only Unix sockets, or ports on the loopback address. */
 import { mkdtempSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { newKey } from '@systole/machine/backups/key-file';
+import { loadCluster, saveCluster, testCluster } from '@systole/machine/backups/cluster';
+import { formatKey, newKey } from '@systole/machine/backups/key-file';
 import { guarded } from '@systole/machine/backups/mariadb';
+import type { BinaryLogs } from '@systole/machine/backups/mariadb-binlog';
 import { ServiceBackups } from '@systole/machine/backups/operations';
 import { retainPostgresqlLog } from '@systole/machine/backups/postgresql';
 import { pipe, run, start as startProgram } from '@systole/machine/backups/programs';
 import { Repository } from '@systole/machine/backups/repository';
 import { Restic } from '@systole/machine/backups/restic';
 import { runFileSync } from '@systole/machine/system/run-file';
+import { copyIds } from '@systole/machine/volume/disks';
 import type { BackupTarget } from '@systole/procedures/backup-task';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { refuseWhileWritten } from '../../packages/cli/src/commands/backup/from-location.ts';
@@ -18,6 +21,7 @@ import { configured, quietTerminal } from '../../packages/cli/test/support.ts';
 import { prepareS3Server, s3Login } from '../lab/s3-server.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { notHere } from './cluster.ts';
+import { blocksIn } from './manual-steps.ts';
 
 const bin = '/usr/lib/postgresql/15/bin';
 const dayMs = 86_400_000;
@@ -51,8 +55,14 @@ async function openSite(cleanUp = 'true') {
       await backups.driver.stopServing?.(directory);
     }
   };
+  /** Runs a block of the reference, with the key file and these variables. */
+  const byHand = (heading: string, index: number, variables: Readonly<Record<string, string>>, user?: string) => {
+    const all = Object.entries({ service: `${root}/location/services/shop`, ...variables });
+    const block = blocksIn('docs/reference/backups.md', heading)[index] ?? expect.unreachable();
+    return sh(['set -a', formatKey(key), ...all.map(([name, value]) => `${name}='${value}'`), block].join('\n'), user);
+  };
   const close = () => sh(`${cleanUp}; umount location || true; rm -rf ${root}`);
-  return { root, key, sh, target, open, read, [Symbol.asyncDispose]: async () => void (await close()) };
+  return { root, key, sh, target, open, read, byHand, [Symbol.asyncDispose]: async () => void (await close()) };
 }
 
 /** A whole second that is later than every commit so far, and earlier than the next. */
@@ -76,6 +86,8 @@ describe('backup tools', { ...skipIf(notHere, needs('restic').unmet), timeout: 5
     await backups.takeBackup();
     expect(await backups.archive()).not.toHaveProperty('isInconsistent');
     expect(await site.read(backups, first, `cat copy${root}/wiki/.page`)).toBe('one');
+    await site.byHand('Directories and Redis', 0, { snapshot: (await backups.plan(first)).backup.snapshot });
+    expect(await sh(`cat restored${root}/wiki/.page`)).toBe('one');
     await expect(backups.plan(first - dayMs)).rejects.toThrow('can be restored only to a time from');
 
     await backups.driver.stage(await backups.plan(first), 'ID');
@@ -108,12 +120,61 @@ describe('backup tools', { ...skipIf(notHere, needs('restic').unmet), timeout: 5
     );
   });
 
+  test('files: a directory that has lost its files does not become the latest backup', async () => {
+    await using site = await openSite();
+    const { root, sh } = site;
+    await sh('mkdir wiki spool; echo one >wiki/page');
+    const backups = await site.open('files', { paths: [`${root}/spool`, `${root}/wiki`] });
+    await backups.archive();
+    await backups.takeBackup();
+    await sh('mv wiki away; mkdir -p wiki/lost+found wiki/cache; touch wiki/lost+found/1');
+    await expect(backups.takeBackup()).rejects.toThrow('wiki is empty, but had files');
+    await backups.archive();
+    expect(await site.read(backups, undefined, `cat copy${root}/wiki/page`)).toBe('one');
+    await sh('touch wiki/.keep');
+    await backups.takeBackup();
+  });
+
+  test('after a failed test, the next backup reuses nothing, and the damaged repository expires as a whole', async () => {
+    await using site = await openSite();
+    const { root, sh, key } = site;
+    await sh('mkdir wiki; head -c 1M /dev/urandom >wiki/page');
+    const backups = await site.open('files', { paths: [`${root}/wiki`] });
+    await backups.archive();
+    await backups.takeBackup();
+    await backups.archive();
+    await sh('find location/services/shop/data/data -size +500k -exec shred --exact --force {} +');
+    await expect(backups.test(`${root}/test`)).rejects.toThrow('restic failed');
+    expect(await backups.archive()).toMatchObject({ needsBackup: 'damage' });
+    await backups.takeBackup();
+    const report = await backups.archive();
+    expect([report.needsBackup, typeof report.suspectBefore]).toEqual([undefined, 'number']);
+    await backups.test(`${root}/test`);
+    expect(await sh('ls location/services/shop')).toMatch(/^catalog\ndata\ndata-\d+$/u);
+    await backups.expire('', Date.now() + 100 * dayMs);
+    expect(await sh('ls location/services/shop')).toMatch(/^catalog\ndata-\d+$/u);
+    await site.read(backups, undefined, `cmp wiki/page copy${root}/wiki/page`);
+
+    const input = { location: `${root}/location`, shell: ['sh', '-c', 'echo saved >"$1"'] };
+    await saveCluster({ ...input, keepMs: dayMs }, key);
+    await sh('shred --exact --force location/cluster/data/data/*/*');
+    await expect(testCluster(input, key)).rejects.toThrow('has now been saved again');
+    expect(String(await loadCluster(input.location, key))).toBe('saved\n');
+  });
+
+  test('a disk that still has a copy of a volume is found by its ID', skipIf(needs('drbdmeta').unmet), async () => {
+    await using site = await openSite('losetup --detach "$(cat device)"');
+    await site.sh(`truncate -s 64M disk; losetup --find --show disk >device
+      for command in create-md 'write-dev-uuid 0A2B3C4D5E6F7081'; do drbdmeta --force 199 v08 $(cat device) internal $command; done`);
+    expect(copyIds()).toContain('0A2B3C4D5E6F7081');
+  });
+
   test(
     'PostgreSQL: a restore follows the failover, and omits the discarded tail',
     skipIf(needs('pgbackrest', `${bin}/postgres`).unmet),
     async () => {
       await using site = await openSite(
-        `for d in a b; do runuser -u postgres -- ${bin}/pg_ctl -D $d -m immediate stop || true; done`,
+        `for d in a b restored; do runuser -u postgres -- ${bin}/pg_ctl -D $d -m immediate stop || true; done`,
       );
       const { root } = site;
       const ports = { a: '5501', b: '5502' };
@@ -156,6 +217,13 @@ describe('backup tools', { ...skipIf(notHere, needs('restic').unmet), timeout: 5
       await a.archive();
       expect([await rows(early), await rows(late), await rows()]).toEqual(['early', 'early shared late', '']);
 
+      const time = new Date(late).toISOString().replace('T', ' ').replace('.000Z', '+00');
+      const variables = { series: (await b.plan(late)).backup.series, time, PATH: `${bin}:/usr/bin:/bin` };
+      await site.byHand('PostgreSQL', 0, variables, 'postgres');
+      const restored = (text: string) => sh(`psql -XAt -p 5433 -c "${text}"`);
+      await expect.poll(() => restored('SELECT pg_is_in_recovery()'), { timeout: 60_000 }).toBe('f');
+      expect(await restored("SELECT string_agg(name, ' ' ORDER BY id) FROM orders")).toBe('early shared late');
+
       await b.takeBackup();
       await b.archive();
       await b.expire('', Date.now() + 100 * dayMs);
@@ -183,7 +251,9 @@ describe('backup tools', { ...skipIf(notHere, needs('restic').unmet), timeout: 5
     'MariaDB: a restore follows the failover, and omits the discarded tail',
     skipIf(needs('mariadbd', 'mariadb-backup').unmet),
     async () => {
-      await using site = await openSite('for d in a b; do mariadb-admin -S $PWD/$d/socket shutdown || true; done');
+      await using site = await openSite(
+        'for d in a b restored; do mariadb-admin -S $PWD/$d/socket shutdown || true; done',
+      );
       const { root, sh } = site;
       const ids = { a: 0xf000_0001, b: 0xf000_0002 };
       const sql = (node: 'a' | 'b', text: string) => sh(`mariadb --defaults-file=${node}.cnf -BNe "${text}"`);
@@ -223,6 +293,22 @@ innodb-log-file-size=8M\\nserver-id=${ids[node]}\\n' >${node}.cnf
       expect((await b.archive()).periods).toHaveLength(1);
       await a.archive();
       expect([await rows(early), await rows(late), await rows()]).toEqual(['early', 'early shared late', 'NULL']);
+
+      await sql('b', "INSERT INTO shop.orders (name) VALUES ('new')");
+      await b.archive();
+      const { backup: full, terms } = await b.plan(undefined);
+      const logs = terms.map(({ details }) => details as BinaryLogs);
+      await site.byHand('MariaDB', 0, { snapshot: full.snapshot });
+      const connect = `mariadb --no-defaults -S ${root}/restored/socket`;
+      await vi.waitFor(() => sh(`${connect} -e 'DO 1'`), { timeout: 60_000, interval: 500 });
+      for (const [index, { files, start: first, end }] of logs.entries())
+        await site.byHand('MariaDB', 1, {
+          snapshots: [...new Set(files.map(({ snapshot }) => snapshot))].join(' '),
+          start: index === 0 ? (full.details['gtids'] ?? '') : first,
+          stop: logs[index + 1]?.start ?? end,
+        });
+      expect(await sh(`${connect} -BNe 'SELECT id, name FROM shop.orders'`)).toBe('4\tnew');
+      await sql('b', 'DELETE FROM shop.orders');
 
       await b.takeBackup();
       await b.expire('', Date.now() + 100 * dayMs);
@@ -279,6 +365,8 @@ innodb-log-file-size=8M\\nserver-id=${ids[node]}\\n' >${node}.cnf
     const states: string[] = [];
     for (const at of [first, second, undefined]) states.push(await site.read(backups, at, 'GET state'));
     expect(states).toEqual(['first', 'second', '']);
+    await site.byHand('Directories and Redis', 0, { snapshot: (await backups.plan(first)).backup.snapshot });
+    expect(await sh('cat restored/appendonlydir/*.aof')).toContain('first');
 
     await backups.driver.stage(await backups.plan(second), 'ID');
     await redis('SHUTDOWN');

@@ -7,7 +7,7 @@ import { SystemdCluster } from '../lab/systemd-cluster.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { notHere } from './cluster.ts';
-import { blocksIn } from './manual-steps.ts';
+import { blocksIn, sectionOf } from './manual-steps.ts';
 
 const bin = '/usr/lib/postgresql/15/bin';
 const tools = [
@@ -54,7 +54,7 @@ const services = {
   },
   wiki: {
     add: "--command 'exec sleep infinity' --local-data --data-from n1",
-    create: 'mkdir -p /var/lib/wiki',
+    create: 'touch /var/lib/wiki/index',
     write: 'echo $i >>/var/lib/wiki/orders',
     drop: 'rm /var/lib/wiki/orders',
     read: 'cat /var/lib/wiki/orders',
@@ -172,6 +172,15 @@ async function startS3(cluster: SystemdCluster): Promise<string> {
     cp ${shared}/s3.crt /etc/ssl/certs/$(openssl x509 -noout -hash -in ${shared}/s3.crt).0`;
 }
 
+/** They were written just before a `--replace`. */
+async function readsLastChanges(site: Site, name: Name, time: string): Promise<void> {
+  const { cluster } = site;
+  const [, connect = ''] =
+    /run as root: (.*)/u.exec(await cluster.sh('n2', site.manual('Restore a copy', 0, name, time))) ?? [];
+  expect(await cluster.sh('n2', `${connect} ${services[name].readCopy}`)).toBe('4');
+  await cluster.sh('n2', site.manual('Restore a copy', 1, name));
+}
+
 async function restoreDroppedData(site: Site, name: Name): Promise<void> {
   const [{ cluster }, { drop, read, readCopy }] = [site, services[name]];
   for (const [index, node] of ['n2', 'n1'].entries()) {
@@ -191,8 +200,15 @@ async function restoreDroppedData(site: Site, name: Name): Promise<void> {
   await cluster.sh('n2', `${site.manual('Restore a copy', 1, name)}; test ! -e /var/lib/systole-restore/${name}`);
 
   const replace = site.manual("Replace a service's data", 0, name, time).replace('systole', 'systole --force');
-  const [, id] = /whose name ends with (\w+)/u.exec(await cluster.sh('n2', replace)) ?? [];
+  await cluster.sh('n1', `${services[name].create}; i=4; ${services[name].write}`);
+  const last = await cluster.sh('n1', 'sleep 1; date -Is');
+  const answer = await cluster.sh('n2', replace);
+  const [, id] = /whose name ends with (\w+)/u.exec(answer) ?? [];
+  expect((await site.row(name))?.periods).not.toEqual([]);
+  expect(answer).toMatch(/was restored to its state at \d{4}-/u);
   expect(await cluster.sh('n1', read)).toBe('1\n2\n3');
+  // Redis can be restored only to the times of its uploads.
+  if (name === 'db' || name === 'mariadb') await readsLastChanges(site, name, last);
   if (name !== 'wiki') await site.hasStandby(name);
   expect(await cluster.sh('n1', `find /var/lib -maxdepth 3 -name '*${id}'`)).not.toBe('');
   await cluster.sh('n1', site.manual('Check the backups', 0, name));
@@ -217,6 +233,18 @@ async function recover(site: Site, prepareMachine: string, isInTurn: boolean): P
   });
 }
 
+/** A restore after which a standby could not replicate is refused. */
+async function refusesFourthDataSet({ cluster }: Site): Promise<void> {
+  const restore = 'systole --dry-run --force service restore redis --replace';
+  await cluster.sh(
+    'n2',
+    'cd /var/lib/redis; for i in 1 2 3; do install -d -o redis systole-kept-2020010${i}T000000Z; done',
+  );
+  await eventually(async () =>
+    expect((await cluster.trySh('n1', restore)).stdout).toContain('on n2: rm -r /var/lib/redis/systole-kept-20200101'),
+  );
+}
+
 const open = async (): Promise<SystemdCluster> => await SystemdCluster.open(await buildDebianPackage(), ['n1', 'n2']);
 
 const stacks = { postgresql: ['db', 'wiki'], mariadb: ['mariadb'], redis: ['redis'] } as const;
@@ -238,6 +266,7 @@ describe.for(['postgresql', 'mariadb', 'redis'] as const)('backups with %s', (ki
     await site.each((name) => restoreDroppedData(site, name));
     expect(await cluster.sh('n1', `wc -l <${shared}/starts`)).toBe('2');
     expect((await site.status()).backups?.flatMap(({ problems }) => problems)).toEqual([]);
+    if (kind === 'redis') await refusesFourthDataSet(site);
     await cluster.sh('n1', `systole service set ${names[0]} --unset backup`);
     await eventually(() => cluster.onAll('test ! -e /var/lib/postgresql/15/main/pg_replslot/systole_backup'));
   });
@@ -292,5 +321,102 @@ describe.for(['postgresql', 'mariadb', 'redis'] as const)('backups with %s', (ki
       expect(await cluster.sh('n1', site.manual('Restore without Systole', 0))).toContain('/var/lib/wiki');
     }
     await recover(site, prepareMachine, isS3);
+  });
+});
+
+describe('backups of files', { ...skipIf(notHere, needs(...tools).unmet), timeout: 1_200_000 }, () => {
+  const page = 'docs/how-to/backup.md';
+  const recovery = 'Restore the whole cluster (disaster recovery)';
+
+  async function destroy(cluster: SystemdCluster): Promise<void> {
+    await Promise.all(cluster.nodes.map((node) => cluster.lab.powerOff(node)));
+    await Promise.all(cluster.nodes.map((node) => cluster.machines.reinstall(node)));
+  }
+
+  test('damage is repaired, and a recovery continues without a volume, and with a location that returns later', async () => {
+    await using cluster = await open();
+    const { shared } = cluster.machines;
+    const site = new Site(cluster, ['wiki'], `${shared}/backups`);
+    await site.setUp('true', `systole backup-key ${shared}/backup.key`);
+    await cluster.sh(
+      'n1',
+      `mkdir /srv/notes; echo kept >/srv/notes/page
+      systole service add notes ${services.wiki.add} --backup ${shared}/second --backup-path /srv/notes`,
+    );
+    await eventually(async () => expect((await site.row('wiki'))?.lastTestAt).toBeDefined());
+    await cluster.sh(
+      'n1',
+      `systole service backup notes; shred --exact --force ${shared}/backups/services/wiki/data/data/*/*`,
+    );
+    expect((await cluster.trySh('n1', 'systole service backup wiki --test || systole status')).stdout).toContain(
+      'may not be restorable',
+    );
+    await vi.waitFor(async () => expect((await site.row('wiki'))?.problems).toEqual([]), {
+      timeout: 240_000,
+      interval: 4000,
+    });
+
+    // These machines have no DRBD, so the volume is only in the configuration.
+    const saved = () => cluster.sh('n1', `ls ${shared}/backups/cluster/catalog`);
+    const before = await saved();
+    await cluster.sh(
+      'n1',
+      `systole --force configure <<'END'
+primitive wiki-volume ocf:systole:volume params name=wiki directories=/var/lib/wiki size=100 minor=100 port=7800 encrypt=true copies="n1,10.77.0.1,D000000000000001,/dev/vdb n2,10.77.0.2,D000000000000002,/dev/vdb"
+clone wiki-data wiki-volume meta promotable=true clone-max=2
+location wiki-data-nodes wiki-data resource-discovery=never rule -inf: defined #uname
+colocation wiki-with-data inf: wiki wiki-data:Promoted
+order wiki-after-data Mandatory: wiki-data:promote wiki:start
+commit
+END`,
+    );
+    await eventually(async () => expect(await saved()).not.toBe(before));
+    await destroy(cluster);
+    await cluster.sh('n1', `cd ${shared}; mv second away; touch second`);
+    const restore = (node: string): string => `${site.manual(recovery, 1)} --node ${node}`;
+    await cluster.sh('n2', restore('n2'));
+    const { code, stdout } = await cluster.trySh('n1', restore('n1'));
+    expect([code === 0, stdout]).toEqual([false, expect.stringMatching(/these services are stopped:\s+notes: /u)]);
+    expect(stdout).toContain('systole service set wiki --data /var/lib/wiki --disk n1=DEVICE --disk n2=DEVICE');
+    expect(await cluster.sh('n1', services.wiki.read)).toBe('1');
+    await cluster.sh('n1', `cd ${shared}; rm second; mv away second; ${restore('n1')}`);
+    expect(await cluster.sh('n1', 'cat /srv/notes/page')).toBe('kept');
+    expect((await cluster.trySh('n1', 'systole cluster health')).stdout).toContain('wiki');
+  });
+
+  test('the configuration is restored from a file, and from the history', async () => {
+    await using cluster = await open();
+    const site = new Site(cluster, [], '');
+    const limit = () => cluster.sh('n1', 'systole configure show | grep -o "batch-limit=[0-9]*"');
+    await cluster.form();
+    await cluster.enableFencing();
+    await cluster.configure('property batch-limit=7');
+    await cluster.sh('n1', site.manual('Back up only the configuration', 0));
+    await destroy(cluster);
+    // The arbiter's sandbox hides the directory that the lab's package is linked to.
+    await cluster.sh('n1', `rm /usr/lib/systole; cp -a ${cluster.machines.shared}/package/usr/lib/systole /usr/lib`);
+    await cluster.sh(
+      'n1',
+      `umask 077; systole key generate /root/key; mkdir -p /etc/systole; systole-arbiter derive --cluster lab --key /root/key >/etc/systole/lab.key
+      echo 'clusters: [{ name: lab, key: lab.key }]' >/etc/systole/arbiter.yaml
+      ${site.manual(recovery, 0)}; systemctl stop systole-arbiter; rm /etc/systole/lab.key /etc/systole/arbiter.yaml`,
+    );
+    await cluster.onAll(site.manual('Rebuild the cluster from a file', 0));
+    await cluster.sh('n1', `systole cluster wait_for_startup; ${site.manual('Rebuild the cluster from a file', 1)}`);
+    expect(await limit()).toBe('batch-limit=7');
+
+    const commands = [...sectionOf(page, 'Undo a configuration change').matchAll(/`systole ([^`]+)`/gu)];
+    for (const [, command = ''] of commands) {
+      const [, good = ''] = /^\d+\.(\d+)/u.exec((await site.status()).cibVersion) ?? [];
+      await cluster.configure('property batch-limit=9');
+      const number = command.includes('revert') ? String(Number(good) + 1) : good;
+      await cluster.sh(
+        'n1',
+        `systole --force ${command.replace('12', number).replace('/root/', `${cluster.machines.shared}/`)}`,
+      );
+      if (/^history (?:changes|diff)/u.test(command)) await cluster.configure('property batch-limit=7');
+      expect(await limit(), command).toBe('batch-limit=7');
+    }
+    expect(commands).toHaveLength(6);
   });
 });

@@ -410,6 +410,7 @@ export const queries = {
         directories: ['/var/lib/shop'],
         disks: ['/dev/vdb'],
         findsSpares: true,
+        findsCopies: true,
         espTest: { step: 'send', addresses: ['10.0.0.1', '10.0.0.2'], port: 7800, key: 'a'.repeat(64) },
       },
       postgresql: {

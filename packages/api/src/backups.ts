@@ -19,6 +19,8 @@ export interface BackupRow {
   readonly node?: string;
   /** The periods to which the service can be restored, oldest first. Empty until a node has read the location. */
   readonly periods: readonly { readonly from: number; readonly to: number }[];
+  /** Earlier times depend on backups of which one has failed a restore test. */
+  readonly suspectBefore?: number;
   readonly lastBackupAt?: number;
   /** When a restore test last succeeded. */
   readonly lastTestAt?: number;

@@ -19,6 +19,8 @@ export interface StorageSurveyRequest {
   readonly disks: readonly string[];
   /** Also looks for unused disks. */
   readonly findsSpares?: boolean;
+  /** Also looks for the copies of volumes, on all disks. */
+  readonly findsCopies?: boolean;
   readonly espTest?: EspTest;
 }
 
@@ -29,6 +31,7 @@ export const storageSurveySchema = strictObject({
   directories: paths,
   disks: paths,
   findsSpares: Type.Optional(Type.Boolean()),
+  findsCopies: Type.Optional(Type.Boolean()),
   espTest: Type.Optional(
     strictObject({
       step: Type.Enum(['prepare', 'send', 'finish']),
@@ -51,6 +54,8 @@ export interface StorageSurvey {
   /** In the order of the request. */
   readonly disks: readonly DiskFacts[];
   readonly spares: readonly DiskFacts[];
+  /** With `findsCopies`: their IDs. */
+  readonly copies?: readonly string[];
   /** The disks that DRBD is using, by device number, each with the size of DRBD's device. A disk's name can change at a reboot. */
   readonly attached?: Readonly<Record<string, DiskFacts & { readonly deviceBytes: number }>>;
   /** In the order of the request. */

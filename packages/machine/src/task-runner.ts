@@ -34,10 +34,11 @@ export class TaskRunner {
   /**
    * Runs a task of a procedure, for as long as it takes. The lock makes it wait for one that an earlier daemon has left running.
    *
+   * @returns Its result, as JSON.
    * @throws Error with the task's message.
    */
-  async execute(task: Task): Promise<void> {
-    await this.#run(['flock', '--close', join(this.#places.run, 'task.lock')], task, 0);
+  async execute(task: Task): Promise<string> {
+    return await this.#run(['flock', '--close', join(this.#places.run, 'task.lock')], task, 0);
   }
 
   /**

@@ -40,10 +40,11 @@ export interface BackupTaskInputs {
   readonly 'backup-release': Pick<BackupTarget, 'parameters'>;
   /** Takes a full backup, and then deletes the expired ones. */
   readonly 'backup-take': OfTarget;
-  readonly 'backup-test': OfTarget;
+  /** If the cluster's own backup is damaged, it is saved again with `shell`. */
+  readonly 'backup-test': OfTarget & { readonly shell: readonly string[] };
   /** Stores the file of `systole backup`. `shell` is the command line that runs `systole`. */
   readonly 'backup-cluster': { readonly location: string; readonly keepMs: number; readonly shell: readonly string[] };
-  /** Restores the data beside the present data. A node whose server has never run needs the `preparation` first. */
+  /** Restores the data beside the present data, and returns its time as `at`. A node whose server has never run needs the `preparation` first. */
   readonly 'backup-stage': Restoration & { readonly preparation?: Preparation };
   readonly 'backup-unstage': Restoration;
   /** Exchanges the two. The service must be stopped. */

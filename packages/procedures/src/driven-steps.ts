@@ -63,7 +63,8 @@ export interface Deciding<Memory> extends Described {
 }
 
 export type Action<Memory = object> =
-  | (Described & { readonly task: Task; readonly node: string })
+  /** `memoryOf` stores the task's result. */
+  | (Described & { readonly task: Task; readonly node: string; readonly memoryOf?: (result: unknown) => Memory })
   /** Committed atomically with the progress. It fails by throwing. */
   | (Described & { readonly edit: (cib: Cib) => Cib })
   /** Returns whether the wait is over, or why it is futile. */

@@ -10,8 +10,10 @@ export interface BackupReport {
   readonly periods: readonly { readonly from: number; readonly to: number }[];
   readonly lastBackupAt?: number;
   readonly lastTestAt?: number;
-  /** Changes cannot be restored until the next full backup: there is none yet, or a part of the log is missing. */
-  readonly needsBackup?: 'first' | 'gap';
+  /** Changes cannot be restored until the next full backup: there is none yet, a part of the log is missing, or the last one has failed a test. */
+  readonly needsBackup?: 'first' | 'gap' | 'damage';
+  /** Earlier times depend on backups of which one has failed a test. */
+  readonly suspectBefore?: number;
   /** The files of the last full backup were changing while they were read. */
   readonly isInconsistent?: true;
   /** The end of the uploaded log. */

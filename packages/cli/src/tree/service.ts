@@ -121,7 +121,7 @@ export const service: Level = {
       details:
         'The run begins on the node that has the job, unless another run is in progress. The schedule is not changed. The ' +
         'command prints the end of the output, and fails if the run fails.',
-      examples: ['systole service run backup'],
+      examples: ['systole service run sales'],
       arguments: [one('NAME', 'resource')],
       run: async (context, args) => (await change()).run(context, args),
     },

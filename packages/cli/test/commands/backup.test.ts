@@ -2,7 +2,7 @@ import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { type Backup, packBackup, unpackBackup } from '../../src/commands/backup/archive.ts';
-import { restoredSettings, type RestoreTarget } from '../../src/commands/backup/restored-settings.ts';
+import { describesNode, restoredSettings, type RestoreTarget } from '../../src/commands/backup/restored-settings.ts';
 import { testSettings } from '../../src/commands/backup/test-cluster.ts';
 
 const backup: Backup = {
@@ -87,6 +87,17 @@ describe("another node's settings", () => {
     expect(restored({ local, peers: [['10.9.0.1', '10.9.0.2', '10.9.0.3']] })).toMatchObject({
       links: [{ address: '10.9.0.3', peers: ['10.9.0.1', '10.9.0.2'] }, {}],
     });
+  });
+
+  test('are recognized when the same command is repeated', () => {
+    const given = { node: 'n2', address: '10.0.0.2,10.0.1.2', peers: ['10.0.0.1,10.0.0.2,10.0.0.3'] };
+    const changes = [{}, { node: 'n3' }, { address: '10.0.0.3' }, { peers: ['10.0.0.1,10.0.0.2,10.9.0.3'] }];
+    expect(changes.map((one) => describesNode(backup.settings, { ...given, ...one }))).toEqual([
+      true,
+      false,
+      false,
+      false,
+    ]);
   });
 
   test('stay bound to an interface, unless --address is given', () => {

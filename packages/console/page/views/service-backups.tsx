@@ -7,13 +7,14 @@ import { Action } from '../components/action.tsx';
 import { Icon } from '../components/icon.tsx';
 import { Card } from '../components/layout.tsx';
 import { RestorableStrip } from '../components/restorable-strip.tsx';
+import { momentOf } from '../format.ts';
 import { restorablePeriods, spanOf } from '../model/restore-times.ts';
 import { urlOf } from '../router.ts';
 import { Run } from './service-jobs.tsx';
 
 export function Backups({ backups }: { readonly backups: BackupRow }): JSX.Element {
   const [{ now }, mayConfigure] = [useCluster(), useMayConfigure()];
-  const { service, location, node, runs, tests } = backups;
+  const { service, location, node, runs, tests, suspectBefore } = backups;
   const periods = restorablePeriods(backups);
   return (
     <Card title="Backups">
@@ -21,6 +22,11 @@ export function Backups({ backups }: { readonly backups: BackupRow }): JSX.Eleme
         <p>No backup is known to be restorable.</p>
       ) : (
         <RestorableStrip periods={periods} span={spanOf(periods, now)} />
+      )}
+      {tests.find(({ result }) => result === 'succeeded' || result === 'failed')?.result === 'failed' ? (
+        <p>The last restore test has failed, so these backups may not be restorable.</p>
+      ) : (
+        suspectBefore !== undefined && <p>Times before {momentOf(suspectBefore * 1000)} may be damaged.</p>
       )}
       <p class="muted">
         Location: <code>{location}</code>

@@ -63,7 +63,7 @@ export function procedureDriver(
     const { key } = next;
     if ('task' in next) {
       const report = await tasks.execute(next.task).then(
-        () => ({ key }),
+        (output) => ({ key, output }),
         (error: unknown) => ({ key, problem: (error as Error).message }),
       );
       return driver.report(report);

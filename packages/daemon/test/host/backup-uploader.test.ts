@@ -1,5 +1,7 @@
 /** When a node uploads the changes of a service, and what it reports. */
-import type { BackupReport } from '@systole/cib';
+import { type BackupReport, type Cib, nodeFacts, withProcedure } from '@systole/cib';
+import { withAttributeUpdate } from '@systole/language/edits/operation';
+import { newProcedure, withProgress } from '@systole/procedures/driven-record';
 import { backupTargets, sourceOf } from '@systole/services/backups/targets';
 import { expect, test, vi } from 'vitest';
 import { cluster, fence } from '../../../status/test/resilience-support.ts';
@@ -10,11 +12,11 @@ const cib = cluster([fence, `primitive wiki systemd:wiki meta backup=${location}
 const source = sourceOf(cib, backupTargets(cib.configuration)[0] ?? expect.unreachable()) ?? '';
 const report: BackupReport = { location, periods: [{ from: 1, to: 2 }] };
 
-function uploaderOn(self: string) {
+function uploaderOn(self: string, first: Cib = cib) {
   const clock = { now: 0 };
   const uploads: (PromiseWithResolvers<unknown> & { readonly signal: AbortSignal })[] = [];
   const parts = {
-    node: { self, cib, controller: { state: { dc: 'other' } } },
+    node: { self, cib: first, controller: { state: { dc: 'other' } } },
     now: () => clock.now,
     request: () => Promise.resolve({ ok: true }),
     record: () => undefined,
@@ -25,7 +27,7 @@ function uploaderOn(self: string) {
       return upload.promise;
     },
   };
-  return { clock, uploads, uploader: new Uploader(parts as unknown as UploaderParts) };
+  return { clock, uploads, node: parts.node, uploader: new Uploader(parts as unknown as UploaderParts) };
 }
 
 test('only the active node uploads, one upload at a time, and only with quorum', () => {
@@ -57,4 +59,32 @@ test('a failed upload is reported beside the last known periods, and is repeated
   await tendUntil(2);
   clock.now = 60_000;
   await tendUntil(3);
+});
+
+test("a new source whose first upload fails still reports its predecessor's periods", async () => {
+  const values = { [`${nodeFacts.backup.name}wiki`]: JSON.stringify(report) };
+  const { uploader, uploads } = uploaderOn(
+    source,
+    withAttributeUpdate(cib, { node: source === 'n1' ? 'n2' : 'n1', values }),
+  );
+  uploader.tend(true);
+  uploads[0]?.reject(new Error('not ready'));
+  await expect.poll(() => uploader.reportOf('wiki')).toEqual({ ...report, problem: 'not ready' });
+});
+
+test('uploads do not pause while a restore waits for them', async () => {
+  const { uploader, uploads, node } = uploaderOn(source);
+  const claim = { kind: 'service-restore', node: source, command: 'service restore', input: {} };
+  const procedure = newProcedure(claim, { runId: 'a', user: 'root', holder: source }, 0);
+  node.cib = withProcedure(
+    cib,
+    withProgress(procedure, { position: 1, memory: { upload: { service: 'wiki', until: 3 } } }),
+  );
+  for (const to of [2, 3]) {
+    uploader.tend(true);
+    uploads[to - 2]?.resolve({ location, periods: [{ from: 1, to }] });
+    await expect.poll(() => uploader.reportOf('wiki')?.periods[0]?.to).toBe(to);
+  }
+  uploader.tend(true);
+  expect(uploads).toHaveLength(2);
 });

@@ -11,9 +11,11 @@ import { OneNode } from './one-node.ts';
 async function driven(kind: string, input: unknown, ...failing: readonly string[]) {
   const one = new OneNode();
   const executed: string[] = [];
-  const execute = ({ name }: Task): Promise<void> => {
+  const execute = ({ name }: Task): Promise<string> => {
     executed.push(name.replace('postgresql-', ''));
-    return failing.includes(executed.at(-1) ?? '') ? Promise.reject(new Error(`${name} failed`)) : Promise.resolve();
+    return failing.includes(executed.at(-1) ?? '')
+      ? Promise.reject(new Error(`${name} failed`))
+      : Promise.resolve('null');
   };
   const warn = vi.fn<Logger['warn']>();
   const driver = procedureDriver(one.backend, { execute }, { warn });

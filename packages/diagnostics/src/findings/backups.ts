@@ -19,7 +19,10 @@ function remedyOf(service: string, { kind }: BackupProblem): Pick<StatusFinding,
         advice: 'have a job write a dump to another directory, and name only that one with --backup-path',
       };
     case 'test':
-      return { code: 'backup.untested', advice: `fix the cause, and run: ${backup} --test` };
+      return {
+        code: 'backup.untested',
+        advice: `damaged backups are replaced by a new one automatically; fix any other cause, and run: ${backup} --test`,
+      };
     case 'cluster':
       return { code: 'backup.configuration', advice: 'fix the cause; it is retried every minute' };
   }

@@ -3,6 +3,12 @@ import type { StatusFinding } from '@systole/api';
 import { allPrimitives, type Cib, coreDatabaseNames, traitsOf, unconditionalValues } from '@systole/cib';
 import { printable, sh } from '@systole/kernel';
 
+/** A colon that does not precede an absolute path belongs to a directory's name. */
+export const keptPathsIn = (attribute: string | undefined): readonly string[] =>
+  printable(attribute ?? '')
+    .split(/:(?=\/)/u)
+    .slice(1);
+
 /** @param advice Precedes the command that deletes the data. */
 export function keptDataFindings(
   code: string,
@@ -10,8 +16,7 @@ export function keptDataFindings(
   attribute: string | undefined,
   advice: string,
 ): readonly StatusFinding[] {
-  // A colon that does not precede an absolute path belongs to a directory's name.
-  const [bytes, ...paths] = printable(attribute ?? '').split(/:(?=\/)/u);
+  const [bytes, paths] = [attribute?.split(':')[0], keptPathsIn(attribute)];
   if (paths.length === 0) return [];
   const { resource, service = resource, node } = about;
   return [

@@ -5,7 +5,7 @@ import type { BackupTaskInputs } from '@systole/procedures/backup-task';
 import { headsOf } from '@systole/services/backups/catalog';
 import { timeId } from '@systole/services/backups/times';
 import type { BackupKey } from './key-file.ts';
-import { run } from './programs.ts';
+import { mayBeDamage, run } from './programs.ts';
 import { entryNames, Repository } from './repository.ts';
 import { Restic } from './restic.ts';
 
@@ -46,11 +46,25 @@ export async function loadCluster(location: string, key: BackupKey): Promise<Uin
   return readFileSync(`${scratch.path}/${fileName}`);
 }
 
-/** A disaster recovery needs this file too. That there is none yet is reported by its uploads. @throws SystoleError if it is unreadable. */
-export async function testCluster(location: string, key: BackupKey): Promise<void> {
-  await loadCluster(location, key).catch((error: unknown) => {
+/**
+ * A disaster recovery needs this file too. That there is none yet is reported by its uploads.
+ *
+ * @throws SystoleError if it is unreadable. It is then saved again, in a new generation.
+ */
+export async function testCluster(
+  input: Omit<BackupTaskInputs['backup-cluster'], 'keepMs'>,
+  key: BackupKey,
+): Promise<void> {
+  const saveAgain = async (): Promise<void> => {
+    await (await Repository.open(input.location, key)).beginGeneration();
+    // Expiry is left to the DC, which knows the periods of all services.
+    await saveCluster({ ...input, keepMs: Infinity }, key);
+  };
+  await loadCluster(input.location, key).catch(async (error: unknown) => {
     if (error instanceof SystoleError && error.code === 'notFound') return;
-    throw new SystoleError('failed', `cannot restore the cluster's configuration: ${(error as Error).message}`);
+    const [saved] = await Promise.allSettled(mayBeDamage(error) ? [saveAgain()] : []);
+    const note = saved?.status === 'fulfilled' ? ', which has now been saved again' : '';
+    throw new SystoleError('failed', `cannot restore the cluster's configuration${note}: ${(error as Error).message}`);
   });
 }
 

@@ -24,7 +24,8 @@ export interface Log<Details> extends History {
 export interface Driver<Details = unknown> {
   /** @throws SystoleError unless this node has the active copy. */
   openLog(): Promise<Log<Details>>;
-  takeBackup(series: string): Promise<Omit<FullBackup, 'id' | 'series' | 'time'>>;
+  /** `previous` is the latest one of that series. */
+  takeBackup(series: string, previous: FullBackup | undefined): Promise<Omit<FullBackup, 'id' | 'series' | 'time'>>;
   /** Deletes the full backups that the catalog no longer has, and everything of the series in `removed`. */
   expireBackups(catalog: Catalog<Details>, removed: readonly string[], now: number): Promise<void>;
   /** Returns the terms without the logs that no full backup needs. */
@@ -38,8 +39,8 @@ export interface Driver<Details = unknown> {
   /** Starts a server on the restored data, and leaves it running. Returns the command that connects to it. */
   serve?(directory: string): Promise<string>;
   stopServing?(directory: string): Promise<void>;
-  /** Restores data on the file system of the service's own, for `install`. */
-  stage(plan: RestorePlan<Details>, id: string): Promise<void>;
+  /** Restores data on the file system of the service's own, for `install`. Returns the time of that data. */
+  stage(plan: RestorePlan<Details>, id: string): Promise<number>;
   unstage(id: string): Promise<void>;
   /** Moves the present data aside, and the staged data into its place. An interrupted call is completed by the next one. */
   install(id: string): Promise<void>;

@@ -2,8 +2,10 @@
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { SystoleError } from '@systole/kernel';
+import { sh, SystoleError } from '@systole/kernel';
 import type { BackupTarget } from '@systole/procedures/backup-task';
+import type { FullBackup } from '@systole/services/backups/catalog';
+import { bootMountsAbove } from '../survey/local-state.ts';
 import type { Driver } from './driver.ts';
 import { exitStatusOf, needRoom, run, start } from './programs.ts';
 import type { Repository } from './repository.ts';
@@ -18,10 +20,26 @@ const incompleteStatus = 3;
 const prefix = asidePrefixes.files;
 const excluded = [`${prefix}restoring-*`, `${prefix}before-restore-*`];
 
+const skipping = (patterns: readonly string[]): readonly string[] =>
+  patterns.flatMap((pattern) => ['-name', pattern, '-prune', '-o']);
+
+/** A package or a service that starts without its data may create empty directories. */
+const hasFiles = async (path: string): Promise<boolean> =>
+  (await run([
+    'find',
+    `${path}/`,
+    '-ignore_readdir_race',
+    ...skipping([...excluded, 'lost+found']),
+    '!',
+    '-type',
+    'd',
+    '-print',
+    '-quit',
+  ])) !== '';
+
 /** Changes if any file is written, created or removed. Undefined if one has disappeared during the search. */
 async function digestOf(paths: readonly string[]): Promise<string | undefined> {
-  const skipped = excluded.flatMap((pattern) => ['-name', pattern, '-prune', '-o']);
-  const { child, done } = start(['find', ...paths, ...skipped, '-printf', String.raw`%p %i %s %C@\n`]);
+  const { child, done } = start(['find', ...paths, ...skipping(excluded), '-printf', String.raw`%p %i %s %C@\n`]);
   const digest = createHash('sha256');
   for await (const chunk of child.stdout) digest.update(chunk as Buffer);
   const [result] = await Promise.allSettled([done]);
@@ -39,7 +57,20 @@ export function filesDriver({ service, paths, mounts }: BackupTarget, repository
     if (paths.length === 0) throw new SystoleError('failed', `${service} has no directories; set --backup-path`);
     const missing = paths.find((path) => !existsSync(`${path}/`));
     if (missing !== undefined) throw new SystoleError('failed', `${missing} is not a directory`);
+    for (const path of paths) await needMounts(await bootMountsAbove(path));
     return paths.map((path) => realpathSync(path));
+  }
+
+  /** @throws SystoleError if one has lost all its files. That backup would be the latest, which a disaster recovery restores. */
+  async function emptyPaths(previous: FullBackup | undefined): Promise<readonly string[]> {
+    const empty: string[] = [];
+    for (const path of paths) if (!(await hasFiles(path))) empty.push(path);
+    const lost = empty.find((path) => previous?.details[path] !== undefined && previous.empty?.includes(path) !== true);
+    if (lost === undefined) return empty;
+    throw new SystoleError(
+      'failed',
+      `${lost} is empty, but had files in the last backup. Mount its disk, or restore it; if it is meant to be empty, run: ${sh`touch ${`${lost}/.keep`}`}`,
+    );
   }
 
   return {
@@ -49,8 +80,9 @@ export function filesDriver({ service, paths, mounts }: BackupTarget, repository
       return { lineage: 'files', ends: { files: 0 }, upload: () => Promise.resolve(uploaded) };
     },
     // If nothing has changed during a pass, the snapshot is what a crash at that moment would have left.
-    takeBackup: async () => {
+    takeBackup: async (_, previous) => {
       const real = await presentPaths();
+      await emptyPaths(previous);
       const details = Object.fromEntries(paths.map((path, index) => [path, real[index] ?? path]));
       for (let pass = 1; ; pass += 1) {
         const before = await digestOf(real);
@@ -67,8 +99,9 @@ export function filesDriver({ service, paths, mounts }: BackupTarget, repository
         const { id: snapshot, bytes } = saved;
         const isConsistent = before !== undefined && before === (await digestOf(real));
         if (!isConsistent && pass < passesMax) continue;
-        await needMounts(mounts);
-        return { snapshot, bytes, position: 0, details, ...(!isConsistent && { isInconsistent: true }) };
+        await presentPaths();
+        const empty = await emptyPaths(previous);
+        return { snapshot, bytes, position: 0, details, empty, ...(!isConsistent && { isInconsistent: true }) };
       }
     },
     expireBackups: ({ backups }, _, now) =>
@@ -101,6 +134,7 @@ export function filesDriver({ service, paths, mounts }: BackupTarget, repository
         await run(['mv', '-T', `${place.staged}/root${saved}`, `${place.staged}/data`]);
         await flushTree(place.staged);
       }
+      return backup.time;
     },
     unstage: async (id) => {
       for (const path of paths) await removeTree((await swapOf(path, prefix, id)).staged);

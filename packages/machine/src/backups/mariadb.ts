@@ -194,8 +194,9 @@ export async function mariadbDriver({ parameters }: BackupTarget, repository: Re
     stage: async (plan, id) => {
       needRoom(work, plan.backup.bytes);
       await run(['mkdir', '-p', '-m', '700', work], { user });
-      await restore(plan, stagedOf(id));
+      const time = await restore(plan, stagedOf(id));
       await flushTree(stagedOf(id));
+      return time;
     },
     unstage: (id) => removeTree(stagedOf(id)),
     // The agent's next start exchanges the data, as it does for a full copy (`files.ts`).

@@ -2,10 +2,11 @@
 import { randomBytes } from 'node:crypto';
 import { chmodSync, mkdirSync } from 'node:fs';
 import type { BackupReport } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { defined, SystoleError } from '@systole/kernel';
 import type { BackupTarget } from '@systole/procedures/backup-task';
 import {
   backupsOf,
+  beginsGeneration,
   type Catalog,
   type Continuation,
   continuationOf,
@@ -22,7 +23,7 @@ import {
 import { describePeriods, timeId } from '@systole/services/backups/times';
 import type { Driver, Log, Uploaded } from './driver.ts';
 import type { BackupKey } from './key-file.ts';
-import { needRoom } from './programs.ts';
+import { mayBeDamage, needRoom } from './programs.ts';
 import { entryNames, Repository } from './repository.ts';
 import { removeTree } from './swap.ts';
 
@@ -134,9 +135,11 @@ export class ServiceBackups {
   /** The backup can be restored after the next `archive`. */
   async takeBackup(): Promise<void> {
     const log = await this.driver.openLog();
-    const series = continuationOf(await this.#repository.catalog(), log)?.head.series;
+    const catalog = await this.#repository.catalog();
+    const series = continuationOf(catalog, log)?.head.series;
     if (series === undefined) throw new SystoleError('failed', 'the log of this server has not been uploaded yet');
-    const backup = { ...(await this.driver.takeBackup(series)), id: newId(), series, time: Date.now() };
+    const taken = await this.driver.takeBackup(series, backupsOf(catalog, series).at(-1));
+    const backup = { ...taken, id: newId(), series, time: Date.now(), ...defined({ generation: catalog.generation }) };
     await this.#repository.put(entryNames.backup(backup), backup);
     await this.expire(series, Date.now());
   }
@@ -191,12 +194,21 @@ export class ServiceBackups {
     }
   }
 
-  /** Restores the latest state in this directory, reads it, and deletes it. */
+  async #noteDamage({ backup }: RestorePlan): Promise<void> {
+    if (beginsGeneration(await this.#repository.catalog(), backup, Date.now()))
+      await this.#repository.beginGeneration();
+  }
+
+  /** Restores the latest state in this directory, reads it, and deletes it. After a failure, the reports ask for a new full backup. */
   async test(directory: string): Promise<void> {
     const plan = await this.plan(undefined);
     try {
       await this.restore(plan, directory);
       await this.driver.check(directory);
+    } catch (error) {
+      // If the location is unreachable, the test has already said so.
+      if (mayBeDamage(error)) await Promise.allSettled([this.#noteDamage(plan)]);
+      throw error;
     } finally {
       await removeTree(directory);
     }

@@ -179,9 +179,10 @@ export function postgresqlDriver({ parameters }: BackupTarget, repository: Repos
         refuseLayout('a separate WAL directory');
       if (globSync(`${server.data}/pg_tblspc/*`).length > 0) refuseLayout('tablespaces');
       needRoom(aside.staged, plan.backup.bytes);
-      await restore(server, repository, plan, aside.staged);
+      const time = await restore(server, repository, plan, aside.staged);
       if (globSync(`${aside.staged}/data/pg_tblspc/*`).length > 0) refuseLayout('tablespaces');
       await flushTree(aside.staged);
+      return time;
     },
     unstage: async (id) => await removeTree((await place(id)).staged),
     install: async (id) => {

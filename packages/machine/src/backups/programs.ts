@@ -94,6 +94,10 @@ export async function run(argv: readonly string[], options: RunOptions = {}): Pr
 export const exitStatusOf = (error: unknown): unknown =>
   error instanceof SystoleError ? error.details['status'] : undefined;
 
+/** The tools have one exit status for nearly all errors. A lack of room or a missing program is known not to concern the location. */
+export const mayBeDamage = (error: unknown): boolean =>
+  !(error instanceof SystoleError && error.code === 'refused') && exitStatusOf(error) !== notFoundStatus;
+
 /** Connects two programs. If the first one fails, the second is killed before it can take the partial stream for a whole one. */
 export async function pipe(producer: Started, consumer: Started): Promise<void> {
   producer.child.stdin.end();

@@ -2,7 +2,7 @@
  * Backs up Redis's append-only files with restic. Redis deletes its history whenever it rewrites them, so each upload is a complete state
  * that can be restored. restic stores only what has changed.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, statfsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sh, SystoleError } from '@systole/kernel';
@@ -29,6 +29,8 @@ const statesKeptMs = 86_400_000;
 const responseMs = 10_000;
 const saveMs = 3_600_000;
 const exitPollMs = 100;
+/** The running server needs room for its own rewrites beside an uncompressed snapshot. */
+const roomFactor = 4;
 
 async function send(endpoint: Endpoint, command: readonly string[], timeoutMs = responseMs): Promise<Reply> {
   const connection = connect(endpoint, new AbortController().signal);
@@ -87,7 +89,7 @@ export async function redisDriver({ parameters }: BackupTarget, repository: Repo
   }
 
   const saveTo = (restic: Restic, links: string, parent?: string): Promise<Snapshot> =>
-    restic.saveFiles(['.'], links, ['--ignore-inode', ...(parent === undefined ? [] : [`--parent=${parent}`])]);
+    restic.saveFiles(['.'], links, ['--ignore-inode'], parent);
 
   /** It has only the settings that the data depends on. */
   async function startCopy(directory: string, more: readonly string[], options: RunOptions = {}): Promise<Server> {
@@ -118,6 +120,15 @@ export async function redisDriver({ parameters }: BackupTarget, repository: Repo
     });
   }
 
+  /** Compressing the snapshot takes longer than the rest of a restore. Without it, the file is about as large as the data in memory. */
+  async function skipCompressionIfRoom(directory: string): Promise<void> {
+    const [, bytes = Infinity] = /^used_memory:(\d+)/mu.exec((await send(endpointOf(directory), ['INFO'])).text) ?? [];
+    const { bavail, bsize } = statfsSync(directory);
+    // A server that refuses the setting is only slower.
+    if (bavail * bsize > roomFactor * Number(bytes))
+      await send(endpointOf(directory), ['CONFIG', 'SET', 'rdbcompression', 'no']);
+  }
+
   /** The result is a snapshot file. */
   async function restore({ backup, terms, at = Infinity }: RestorePlan<States>, directory: string): Promise<number> {
     const state = terms
@@ -132,6 +143,7 @@ export async function redisDriver({ parameters }: BackupTarget, repository: Repo
     await run(['chown', '-hR', user, directory]);
     {
       await using _ = await startCopy(directory, ['--appendonly', 'yes', '--appendfilename', basename(aofFile)]);
+      await skipCompressionIfRoom(directory);
       const { type, text } = await send(endpointOf(directory), ['SAVE'], saveMs);
       if (type !== 'answer')
         throw new SystoleError('failed', `the restored server cannot save its data: ${text || 'no response'}`);
@@ -193,8 +205,9 @@ export async function redisDriver({ parameters }: BackupTarget, repository: Repo
     },
     stage: async (plan, id) => {
       needRoom(home, plan.backup.bytes);
-      await restore(plan, stagedOf(id));
+      const time = await restore(plan, stagedOf(id));
       await flushTree(stagedOf(id));
+      return time;
     },
     unstage: (id) => removeTree(stagedOf(id)),
     // Without an append-only file, the agent loads the snapshot.

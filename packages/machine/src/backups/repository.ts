@@ -1,5 +1,5 @@
 /** One directory of a backup location: the catalog of a service or of the cluster, beside the repositories of the tools. */
-import { SystoleError } from '@systole/kernel';
+import { defined, SystoleError } from '@systole/kernel';
 import type { Catalog, FullBackup, Term } from '@systole/services/backups/catalog';
 import { type Location, parseLocation } from '@systole/services/backups/location';
 import { type BackupKey, keyId } from './key-file.ts';
@@ -15,6 +15,12 @@ export const entryNames = {
   closed: (series: string) => `closed-${series}`,
   test: (backup: string) => `test-${backup}`,
 };
+
+const generationsIn = (names: readonly string[]): readonly number[] =>
+  names
+    .flatMap((name) => /^generation-(\d+)$/u.exec(name)?.[1] ?? [])
+    .map(Number)
+    .toSorted((a, b) => a - b);
 
 export class Repository {
   readonly key: BackupKey;
@@ -74,10 +80,25 @@ export class Repository {
     return entry.key === keyId(this.key) ? entry.value : refuse('was written with another backup key');
   }
 
-  async catalog<Details>(): Promise<Catalog<Details>> {
-    const names = (await this.store.list(`${this.directory}/catalog`)).flatMap(
+  async #names(): Promise<readonly string[]> {
+    return (await this.store.list(`${this.directory}/catalog`)).flatMap(
       (name) => /^(.+)\.json$/u.exec(name)?.[1] ?? [],
     );
+  }
+
+  /** Oldest first, and without the first one, which has no entry. */
+  async generations(): Promise<readonly number[]> {
+    return generationsIn(await this.#names());
+  }
+
+  /** From now on, nothing that is saved depends on what the location has already. */
+  beginGeneration(): Promise<void> {
+    const time = Date.now();
+    return this.put(`generation-${time}`, time);
+  }
+
+  async catalog<Details>(): Promise<Catalog<Details>> {
+    const names = await this.#names();
     const all = async <Value>(prefix: string): Promise<readonly Value[]> =>
       (await Promise.all(names.filter((name) => name.startsWith(prefix)).map((name) => this.get<Value>(name)))).filter(
         (value) => value !== undefined,
@@ -88,6 +109,6 @@ export class Repository {
       all<string>('closed-'),
       all<Catalog['tests'][number]>('test-'),
     ]);
-    return { backups, terms, closed, tests };
+    return { backups, terms, closed, tests, ...defined({ generation: generationsIn(names).at(-1) }) };
   }
 }

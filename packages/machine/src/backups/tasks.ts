@@ -43,11 +43,18 @@ export async function runBackupTask(task: BackupTask, host: { readonly client: C
     }
     case 'backup-take':
       return await backups.takeBackup();
-    case 'backup-test':
-      await backups.test(copyDirectory(`.test-${target.service}`));
-      return await (await import('./cluster.ts')).testCluster(target.location, readKey());
+    case 'backup-test': {
+      const { testCluster } = await import('./cluster.ts');
+      // Each test also begins the repair of what it finds, so both must run.
+      const results = await Promise.allSettled([
+        backups.test(copyDirectory(`.test-${target.service}`)),
+        testCluster({ location: target.location, shell: task.input.shell }, readKey()),
+      ]);
+      for (const result of results) if (result.status === 'rejected') throw result.reason;
+      return;
+    }
     case 'backup-stage':
-      return await backups.driver.stage(await backups.plan(task.input.at), task.input.id);
+      return { at: await backups.driver.stage(await backups.plan(task.input.at), task.input.id) };
     case 'backup-unstage':
       return await backups.driver.unstage(task.input.id);
     case 'backup-install':

@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import type { DiskFacts, StorageSurvey } from '@systole/api';
 import { defined, sh } from '@systole/kernel';
 import { deviceNumber } from '@systole/linux/system/device-number';
-import { ifPresent, run } from './programs.ts';
+import { attempt, ifPresent, run } from './programs.ts';
 import { mounts, type OpenFile, openFiles, processNames } from './usage.ts';
 
 /** Each candidate costs a process. */
@@ -98,6 +98,27 @@ export function spareDisks(files: readonly OpenFile[]): readonly DiskFacts[] {
     .map((name) => inspectDisk(pathOf(name), files))
     .filter(({ problem }) => problem === undefined);
 }
+
+/** As the agent finds its disk (`disk.sh`). Reading one of DRBD's own devices would block while its writes are suspended. */
+export const copyIds = (): readonly string[] =>
+  list('/sys/class/block').flatMap((name) => {
+    const bytes = Math.floor(Number(sysfs(name, 'size')) / 8) * 4096;
+    if (bytes === 0 || name.startsWith('drbd')) return [];
+    const { isOk, stdout } = attempt(
+      'blkid',
+      '-p',
+      '--size',
+      String(bytes),
+      '-n',
+      'drbd',
+      '-s',
+      'UUID',
+      '-o',
+      'value',
+      pathOf(name),
+    );
+    return isOk && stdout.trim() !== '' ? stdout.trim().toUpperCase().padStart(16, '0') : [];
+  });
 
 /** By DRBD's device number. */
 export const attachedDisks = (): NonNullable<StorageSurvey['attached']> =>

@@ -6,7 +6,7 @@ import type { DirectoryFacts, StorageSurvey, StorageSurveyRequest } from '@systo
 import { defined } from '@systole/kernel';
 import { type AccountDatabase, localAccounts } from '@systole/linux/system/accounts';
 import { parentsOf } from '../system/parents.ts';
-import { attachedDisks, inspectDisk, spareDisks } from './disks.ts';
+import { attachedDisks, copyIds, inspectDisk, spareDisks } from './disks.ts';
 import { surveyEncryption } from './ipsec.ts';
 import { attempt, ifPresent, isInstalled } from './programs.ts';
 import { mounts, type OpenFile, openFiles, writersOf } from './usage.ts';
@@ -17,7 +17,7 @@ const walkMs = 10_000;
 const packages = { drbdadm: 'drbd-utils', 'mkfs.ext4': 'e2fsprogs', wipefs: 'util-linux' };
 
 export async function surveyStorage(request: StorageSurveyRequest): Promise<StorageSurvey> {
-  const { directories, disks, findsSpares, espTest } = request;
+  const { directories, disks, findsSpares, findsCopies, espTest } = request;
   const files = openFiles();
   const hasModule = existsSync('/proc/drbd') || attempt('modprobe', '--dry-run', 'drbd').isOk;
   const resources = [
@@ -41,6 +41,7 @@ export async function surveyStorage(request: StorageSurveyRequest): Promise<Stor
     encryption: await surveyEncryption(espTest),
     disks: disks.map((path) => inspectDisk(path, files)),
     spares: findsSpares === true ? spareDisks(files) : [],
+    ...(findsCopies === true && { copies: copyIds() }),
     attached: attachedDisks(),
     directories: directories.map((path) => inspectDirectory(path, files, walkMs / directories.length)),
     minors: numbers(`${readdirSync('/sys/class/block').join(' ')} ${resources}`, /\b(?:drbd|minor\s+)(\d+)/g),

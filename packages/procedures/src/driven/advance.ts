@@ -55,6 +55,8 @@ export interface Report {
   readonly problem?: string;
   readonly code?: ErrorCode;
   readonly reply?: Reply;
+  /** What the task has returned, as JSON. */
+  readonly output?: string;
 }
 
 export type Next = { readonly key: string } & (
@@ -203,7 +205,14 @@ export function advance(
     const denial = denialOf(procedure, cib);
     return denial === undefined ? next : fail(denial);
   };
-  if ('task' in action) return result === undefined ? unlessDenied({ key, task: action.task }) : commit(done);
+  if ('task' in action) {
+    if (result === undefined) return unlessDenied({ key, task: action.task });
+    const { output } = result;
+    return commit({
+      ...done,
+      ...defined({ memory: output === undefined ? undefined : action.memoryOf?.(JSON.parse(output)) }),
+    });
+  }
 
   const decision = decide(action, {
     ...situation,

@@ -4,7 +4,7 @@
  */
 import { readdir } from 'node:fs/promises';
 import { byCodeUnit, ignoreCodes } from '@systole/kernel';
-import type { Kept } from '../../src/replication/rejoin.ts';
+import { type Kept, keptDataSetsMax } from '../../src/replication/rejoin.ts';
 import type { MariadbServer } from './server.ts';
 import { relayLog, unsynced, unverified } from './settings.ts';
 
@@ -86,7 +86,7 @@ ${completeIncoming}`;
 }
 
 /** How many of each kind of kept data a server has, by the end of the name. Only a whole data set is never deleted. */
-const keptMax = { '': 3, '-writes': 2, '-binlog': 10 } as const;
+const keptMax = { '': keptDataSetsMax, '-writes': 2, '-binlog': 10 } as const;
 
 async function keptWith({ layout }: MariadbServer, suffix: keyof typeof keptMax): Promise<readonly string[]> {
   const pattern = new RegExp(`^kept-\\w+${suffix}$`, 'u');

@@ -4,12 +4,10 @@ import { readdir, stat, statfs } from 'node:fs/promises';
 import { byCodeUnit, ignoreCodes } from '@systole/kernel';
 import { fullDiskBytes, readOwnedFile } from '../../drivers/replication/instance.ts';
 import type { RedisData } from '../../src/replication/redis-position.ts';
-import type { Kept } from '../../src/replication/rejoin.ts';
+import { type Kept, keptDataSetsMax } from '../../src/replication/rejoin.ts';
 import type { Info } from './info.ts';
 import type { RedisServer } from './server.ts';
 
-/** Each kept data set can take as much space as the database, and only an operator may delete one. */
-const keptMax = 3;
 /** Holds the data of a former primary, whose last writes the guarantee does not cover. */
 const lastFailover = 'systole-last-failover';
 
@@ -66,8 +64,10 @@ export async function keepFiles({ instance, settings }: RedisServer, kind: Kept,
   const files: string[] = [];
   for (const path of [snapshotFile, aofDirectory, aofFile]) if (await statIfPresent(path)) files.push(path);
   if (files.length === 0) return;
-  if (kind === 'dataset' && (await keptPaths(directory)).length >= keptMax)
-    throw new Error(`${keptMax} earlier data sets are already kept; delete or move one of ${directory}/systole-kept-*`);
+  if (kind === 'dataset' && (await keptPaths(directory)).length >= keptDataSetsMax)
+    throw new Error(
+      `${keptDataSetsMax} earlier data sets are already kept; delete or move one of ${directory}/systole-kept-*`,
+    );
   // The primary's data must fit beside these files, and then be saved once more.
   const { bavail, bsize } = await statfs(directory);
   if (!(bavail * bsize > 2 * (await instance.sizeOf(files)) + fullDiskBytes))

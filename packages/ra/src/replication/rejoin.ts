@@ -10,6 +10,9 @@ export type Relation = 'contained' | 'expired' | 'diverged' | 'unknown';
 /** A `dataset` may be the only copy, so it is kept until an operator deletes it. Only the latest `writes` are kept. */
 export type Kept = 'dataset' | 'writes';
 
+/** Each kept data set can take as much space as the database, and only an operator may delete one. */
+export const keptDataSetsMax = 3;
+
 export interface Rejoin {
   readonly keep: Kept | undefined;
   /** Whether the data must be replaced with a copy of the primary's. */

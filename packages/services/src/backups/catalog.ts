@@ -19,6 +19,10 @@ export interface FullBackup {
   readonly snapshot: string;
   readonly details: Readonly<Record<string, string>>;
   readonly isInconsistent?: true;
+  /** The directories that had no files. */
+  readonly empty?: readonly string[];
+  /** The catalog's, when the backup began. */
+  readonly generation?: number;
 }
 
 /** One primary's part of a series. Only that primary writes it, so one that was deposed cannot overwrite its successor's. */
@@ -41,6 +45,8 @@ export interface Catalog<Details = unknown> {
   /** The series that a restore has ended. */
   readonly closed: readonly string[];
   readonly tests: readonly { readonly backup: string; readonly time: number }[];
+  /** The time of the last restore test that may have found damage. What is saved after it shares no data with the earlier backups. */
+  readonly generation?: number;
 }
 
 /** The writes that a primary has. */
@@ -78,7 +84,9 @@ export function continuationOf<Details>(
   catalog: Catalog<Details>,
   { lineage, ends }: History,
 ): Continuation<Details> | undefined {
-  for (const head of headsOf(catalog)) {
+  // A deposed primary's late upload begins a series, which must not divert its successor from its own.
+  const heads = headsOf(catalog).toSorted((a, b) => Number(b.lineage === lineage) - Number(a.lineage === lineage));
+  for (const head of heads) {
     const end = ends[head.lineage];
     const isRelated = end !== undefined && (head.lineage !== lineage || end >= head.position);
     if (!isRelated) continue;
@@ -141,6 +149,15 @@ export function expiredBackups(catalog: Catalog, now: number, keepMs: number): r
   return latest === undefined ? [] : all.filter(({ time }) => time < oldest);
 }
 
+/** Each generation costs a copy of all the data, and a test may keep failing for another reason. */
+const generationMinMs = 86_400_000;
+
+/** Whether a failed test of this backup begins a generation. */
+export const beginsGeneration = ({ generation, tests }: Catalog, tested: FullBackup, now: number): boolean =>
+  generation === undefined ||
+  (tested.generation === generation &&
+    (now >= generation + generationMinMs || tests.some(({ time }) => time > generation)));
+
 /** The series whose logs nothing needs. */
 export const unusedSeries = (catalog: Catalog, current: string): readonly string[] =>
   headsOf(catalog).flatMap(({ series }) => (series === current || backupsOf(catalog, series).length > 0 ? [] : series));
@@ -150,6 +167,18 @@ const periodsMax = 10;
 
 const latestOf = (all: readonly { readonly time: number }[]): number | undefined =>
   all.length === 0 ? undefined : Math.floor(Math.max(...all.map(({ time }) => time)) / 1000);
+
+function neededBackup({ backups, generation }: Catalog, last: FullBackup | undefined): BackupReport['needsBackup'] {
+  if (last === undefined) return backups.length === 0 ? 'first' : 'gap';
+  return last.generation === generation ? undefined : 'damage';
+}
+
+/** The time of the first backup after a failed test, while earlier ones are still kept. */
+function suspectBefore({ backups, generation }: Catalog): number | undefined {
+  const all = backups.toSorted(byTime);
+  const first = all.find((one) => one.generation === generation);
+  return first === undefined || first === all[0] ? undefined : Math.ceil(first.time / 1000);
+}
 
 /** `current` is the term that the primary is writing. */
 export function reportOf(catalog: Catalog, current: Term, location: string): BackupReport {
@@ -167,7 +196,8 @@ export function reportOf(catalog: Catalog, current: Term, location: string): Bac
       lastBackupAt: latestOf(catalog.backups),
       lastTestAt: latestOf(catalog.tests),
       isInconsistent: last?.isInconsistent,
+      needsBackup: neededBackup(catalog, last),
+      suspectBefore: suspectBefore(catalog),
     }),
-    ...(last === undefined && { needsBackup: catalog.backups.length === 0 ? 'first' : 'gap' }),
   };
 }

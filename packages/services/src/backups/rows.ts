@@ -26,6 +26,7 @@ function rowOf(cib: Cib, target: BackupTarget, now: number): BackupRow {
     periods = [],
     lastBackupAt,
     lastTestAt,
+    suspectBefore,
     needsBackup,
     isInconsistent,
     problem,
@@ -54,7 +55,15 @@ function rowOf(cib: Cib, target: BackupTarget, now: number): BackupRow {
   const problems = Object.entries(texts).flatMap(([kind, text]) =>
     typeof text === 'string' ? { kind: kind as BackupProblem['kind'], text } : [],
   );
-  return { service, location, periods, ...defined({ node, lastBackupAt, lastTestAt }), runs, tests, problems };
+  return {
+    service,
+    location,
+    periods,
+    ...defined({ node, suspectBefore, lastBackupAt, lastTestAt }),
+    runs,
+    tests,
+    problems,
+  };
 }
 
 /** `now` is Unix time in milliseconds. */

@@ -10,7 +10,7 @@ const schedules = { backup: '03:00', test: 'Sun 05:00' } as const;
 
 /** The time between two scheduled runs, and a margin for a long one. */
 export const lateAfterS = { backup: 36 * 3600, test: 9 * 86_400 } as const;
-/** After a failure, a run that is needed is repeated at this interval. Each may read all the data. */
+/** After a failure, a run that is needed is repeated at this interval, and a test also after the next backup. Each may read all the data. */
 const retryS = { backup: 900, test: 6 * 3600 } as const;
 /** The source's report follows a run within this time. */
 const reportDelayS = 60;
@@ -32,7 +32,8 @@ export function isNeededNow(duty: Duty, report: BackupReport, stored: JobRecord 
   if (report.problem !== undefined || record.requestedBy !== undefined || openRun(record) !== undefined) return false;
   const { result = 'succeeded', endedAt = -Infinity } = lastEndedRun(record) ?? {};
   const hasFailed = result !== 'succeeded';
-  if (now < endedAt + (hasFailed ? retryS[duty] : reportDelayS)) return false;
+  const hasNewBackup = duty === 'test' && (report.lastBackupAt ?? -Infinity) >= endedAt;
+  if (now < endedAt + (hasFailed && !hasNewBackup ? retryS[duty] : reportDelayS)) return false;
   if (duty === 'backup') return hasFailed || report.needsBackup !== undefined;
   return report.periods.length > 0 && (hasFailed || report.lastTestAt === undefined);
 }

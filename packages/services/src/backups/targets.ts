@@ -10,6 +10,7 @@ import {
   currentCopies,
   dataRecordsOf,
   nodeFacts,
+  proceduresIn,
   readFact,
   servicesOfConfiguration,
   shellWords,
@@ -18,7 +19,10 @@ import {
 } from '@systole/cib';
 import { parseDuration } from '@systole/kernel';
 import type { BackupTarget } from '@systole/procedures/backup-task';
+import { progressOf } from '@systole/procedures/driven-record';
 import { membersOf } from '../preparation.ts';
+import type { ServiceMemory } from '../steps/memory.ts';
+import { hasUploaded } from '../steps/restore.ts';
 import { defaultKeep, parseLocation } from './location.ts';
 
 function findTargets(configuration: Configuration): readonly BackupTarget[] {
@@ -79,6 +83,14 @@ export function latestReport(cib: Cib, target: BackupTarget): BackupReport | und
   });
   return (reports.find(({ node }) => node === source) ?? reports.toSorted((a, b) => b.end - a.end)[0])?.report;
 }
+
+/** Whether a restore is waiting for more than this report has, before it stops the service. */
+export const isUploadAwaited = ({ status }: Cib, service: string, report: BackupReport): boolean =>
+  report.problem === undefined &&
+  proceduresIn(status).some((procedure) => {
+    const { upload }: ServiceMemory = progressOf(procedure)?.memory ?? {};
+    return upload?.service === service && !hasUploaded(report, upload.until);
+  });
 
 /** The services whose data `systole restore` has yet to restore. */
 export const heldServices = ({ resources }: Configuration): readonly string[] =>

@@ -9,9 +9,21 @@ export const describeTime = (seconds: number, timeZone: string): string =>
 export const describePeriods = (periods: BackupRow['periods'], timeZone: string): string =>
   periods.map(({ from, to }) => `from ${describeTime(from, timeZone)} to ${describeTime(to, timeZone)}`).join(', or ');
 
-export function describeBackups({ periods, lastTestAt, runs, node }: BackupRow, timeZone: string): string {
-  if (periods.length > 0)
-    return `restorable ${describePeriods(periods, timeZone)}; ${lastTestAt === undefined ? 'not tested yet' : `tested ${describeTime(lastTestAt, timeZone)}`}`;
+/** An interrupted test says nothing about the backups. */
+const hasFailedTest = ({ tests }: Pick<BackupRow, 'tests'>): boolean =>
+  tests.find(({ result }) => result === 'succeeded' || result === 'failed')?.result === 'failed';
+
+export function describeBackups(row: BackupRow, timeZone: string): string {
+  const { periods, lastTestAt, suspectBefore, runs, node } = row;
+  if (periods.length > 0) {
+    const span = describePeriods(periods, timeZone);
+    if (hasFailedTest(row)) return `saved ${span}, but may not be restorable: the last restore test has failed`;
+    return [
+      `restorable ${span}`,
+      ...(suspectBefore === undefined ? [] : [`times before ${describeTime(suspectBefore, timeZone)} may be damaged`]),
+      lastTestAt === undefined ? 'not tested yet' : `tested ${describeTime(lastTestAt, timeZone)}`,
+    ].join('; ');
+  }
   if (node === undefined) return 'paused, because the service is not running';
   return runs[0] !== undefined && runs[0].result === undefined
     ? 'the first backup is in progress'

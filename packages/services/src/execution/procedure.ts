@@ -12,6 +12,7 @@ import {
 import { defined, indented, SystoleError } from '@systole/kernel';
 import { type Progress, progressOf } from '@systole/procedures/driven-record';
 import { call } from '@systole/procedures/host';
+import { describeTime } from '../backups/times.ts';
 import { databaseNamed } from '../definition/database.ts';
 import { describeServers } from '../definition/database-servers.ts';
 import { flagOf } from '../definition/options.ts';
@@ -60,12 +61,15 @@ export function* runProcedure({ claim, report }: ProcedureWork, session: Session
     throw error;
   }
   const found = state === undefined ? undefined : yield* stateOfService(name, state);
-  const sentences = [report.text, found?.text].filter(Boolean).join(' ');
+  const [{ restoredAt }, { timeZone }] = [progress.memory ?? {}, before.present];
+  const restored =
+    restoredAt && `${name} was restored to its state at ${describeTime(restoredAt / 1000, timeZone)} (${timeZone}).`;
+  const sentences = [restored, report.text, found?.text].filter(Boolean).join(' ');
   return {
     facts: {
       ...found?.facts,
       ...report.facts,
-      ...defined({ data }),
+      ...defined({ data, restoredAt: restoredAt && new Date(restoredAt).toISOString() }),
       ...(claim.kind === 'service-set' && { restarted: Object.keys(progress.memory?.roll?.restarted ?? {}) }),
     },
     text: [sentences, report.closing, data].filter(Boolean).join('\n'),

@@ -1,5 +1,6 @@
 /** Plans `service backup` and `service restore --replace`, and checks a definition that turns backups on. */
 import {
+  attributesOn,
   type Configuration,
   copyRecordOf,
   dataNodeOf,
@@ -11,11 +12,13 @@ import {
   servicesOfConfiguration,
   unconditionalValues,
 } from '@systole/cib';
-import { defined, listed, sh } from '@systole/kernel';
+import { keptPathsIn } from '@systole/diagnostics/findings/kept-data';
+import { defined, indented, listed, sh } from '@systole/kernel';
 import type { BackupTarget } from '@systole/procedures/backup-task';
 import { refused } from '@systole/procedures/run';
+import { keptDataSetsMax } from '@systole/ra/replication/rejoin';
 import { describeDuty, runningNode, targetNamed } from '../backups/request.ts';
-import { sourceOf } from '../backups/targets.ts';
+import { heldServices, sourceOf } from '../backups/targets.ts';
 import { describeTime, timeId } from '../backups/times.ts';
 import { nodesOf } from '../definition/database-layout.ts';
 import type { Definition } from '../definition/options.ts';
@@ -95,6 +98,24 @@ function nodeFor(
   throw refused(`${name} can be restored only on ${listed(candidates)}, and no such node is online${advice}`);
 }
 
+/** Each standby keeps its replaced data too, and does not replicate unless it can. @throws SystoleError `refused` */
+function needPlaceForKeptData(
+  { cib }: Planner,
+  { service, kind, resource }: BackupTarget,
+  standbys: readonly string[],
+): void {
+  const lines = (kind === 'postgresql' ? [] : standbys).flatMap((node) => {
+    // The names of the other kept data have no time, or a suffix after it.
+    const sets = keptPathsIn(attributesOn(cib, node).get(`${resource}-kept`)).filter((path) => path.endsWith('Z'));
+    const oldest = sets.slice(0, Math.max(0, sets.length - keptDataSetsMax + 1));
+    return oldest.length === 0 ? [] : `on ${node}: rm -r ${oldest.map((path) => sh`${path}`).join(' ')}`;
+  });
+  if (lines.length > 0)
+    throw refused(
+      `a standby of ${service} keeps at most ${keptDataSetsMax} replaced data sets, and could not replicate after this restore. Move or delete the oldest, and repeat the command:${indented(lines)}`,
+    );
+}
+
 export function planReplacement(planner: Planner, { name, at, isConfirmed }: RestoreCommand): ServicePlan {
   const { cib, present, commandLine, isForced, isDryRun, mayAsk } = planner;
   const { configuration } = cib;
@@ -105,6 +126,8 @@ export function planReplacement(planner: Planner, { name, at, isConfirmed }: Res
   const nodes = target.kind === 'files' ? [] : nodesOf(definitionOf(configuration, name));
   const node = nodeFor(planner, target, service, nodes);
   needManagedOn(planner, name, [node], { mayBeStopped: true });
+  const standbys = nodes.filter((one) => one !== node);
+  needPlaceForKeptData(planner, target, standbys);
   const database = preparedDatabases(configuration).find((one) => one.service === name);
   const isServerStopped = membersOf(cib, target.resource).find((one) => one.node === node)?.role === undefined;
   const dependents = servicesOfConfiguration(configuration).filter((one) => {
@@ -120,7 +143,7 @@ export function planReplacement(planner: Planner, { name, at, isConfirmed }: Res
     ...defined({
       preparation: database && isServerStopped ? preparationBefore(cib, node, database, 'start') : undefined,
     }),
-    standbys: nodes.filter((one) => one !== node),
+    standbys,
     addresses: service.addresses.map((one) => one.id),
     service: restoredService(service),
     wasStopped: isStopped(configuration, name),
@@ -137,6 +160,12 @@ export function planReplacement(planner: Planner, { name, at, isConfirmed }: Res
     throw refused(`The command would ${summary}\nTo confirm that without a terminal, use --force.`);
   const facts = { service: name, node, ...defined({ at: at && new Date(at).toISOString() }) };
   const closing = `The replaced data is on ${node}, in a directory whose name ends with ${id}. Delete it when you no longer need it.`;
+  // In a disaster recovery, the other services must not wait for a copy.
+  const awaited = heldServices(configuration).includes(name)
+    ? []
+    : standbys.filter((one) =>
+        membersOf(cib, target.resource).some((member) => member.node === one && member.role !== undefined),
+      );
   return {
     action: 'changed',
     differences: [],
@@ -151,11 +180,12 @@ export function planReplacement(planner: Planner, { name, at, isConfirmed }: Res
         verb: 'restored',
         restored: ', and its data is unchanged',
         facts: { ...facts, done: true },
-        text: `${name} was restored to ${state}.`,
+        text: '',
+        standbys: { nodes: awaited },
         closing:
-          input.standbys.length === 0
+          standbys.length === 0
             ? closing
-            : `${closing}\nThe standbys are copying the restored data; see "systole status".`,
+            : `${closing}\nThe standbys may keep their replaced data too; "systole status" shows it, and their progress.`,
       },
     },
   };

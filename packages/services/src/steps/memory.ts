@@ -50,6 +50,10 @@ export interface DatabaseRoll extends TrialMemory {
 
 export interface ServiceMemory extends RolloutMemory {
   readonly database?: DatabaseRoll;
+  /** The time of the data that a restore has staged, in Unix milliseconds. */
+  readonly restoredAt?: number;
+  /** A restore waits until the service's changes have been uploaded up to this second. Its primary reads this. */
+  readonly upload?: { readonly service: string; readonly until: number };
   /** The service on which the client probes are asked for verdicts. The members read this (`servicesUnderTest` in `cib`). */
   readonly probed?: string;
   readonly baseline?: Baseline;

@@ -1,9 +1,13 @@
 /** The steps of `service restore --replace`. The data is restored while the service still runs, so the outage lasts only for the exchange. */
 import {
+  attributesOn,
   awaitingRestoreMetaName,
+  type BackupReport,
   type Cib,
   copyKeepersOf,
   copyRecordOf,
+  nodeFacts,
+  readFact,
   resourceIdOf,
   withCopyRecord,
   withCopyState,
@@ -27,6 +31,8 @@ import {
 } from '@systole/procedures/driven-steps';
 import type { Preparation } from '@systole/procedures/preparation-task';
 import { stateOf } from '@systole/procedures/services';
+import { membersOf } from '../preparation.ts';
+import type { ServiceMemory, ServiceStep } from './memory.ts';
 import { isServing } from './serving.ts';
 
 export interface RestoredService {
@@ -52,6 +58,8 @@ export interface ServiceRestore {
 const restoreTimeoutMs = 6 * 3_600_000;
 /** Saving, or loading, a large data set. */
 const serviceTimeoutMs = 900_000;
+/** A location that is slow must not hold up the restore for long. */
+const uploadTimeoutMs = 60_000;
 /** The cluster has planned with the latest edit by then. */
 const settledMs = 5000;
 
@@ -78,6 +86,32 @@ const awaitingDependent = (service: RestoredService): Step => ({
   },
 });
 
+/** Whether the report has the changes up to this second, or more uploads would not make them restorable. */
+export const hasUploaded = ({ periods, needsBackup }: BackupReport, until: number): boolean =>
+  needsBackup === 'first' || needsBackup === 'gap' || periods.some(({ to }) => to >= until);
+
+/** Keeps the time just before the restore restorable. The database may be broken, so a failure is only a warning. */
+const uploadingLastChanges = ({ target }: Restoration, node: string): ServiceStep => ({
+  text: `uploading the last changes of ${target.service}`,
+  // The time is compared with that of its uploads.
+  node,
+  timeoutMs: uploadTimeoutMs,
+  decide: ({ cib, present, memory: { upload }, isOverdue }) => {
+    const { service, resource } = target;
+    if (!membersOf(cib, resource).some((one) => one.node === node && one.role === 'primary')) return done;
+    const report = readFact(attributesOn(cib, node), nodeFacts.backup, service);
+    if (upload === undefined)
+      return { isDone: false, memory: { upload: { service, until: Math.ceil(present.now / 1000) } } };
+    if (report !== undefined && hasUploaded(report, upload.until)) return done;
+    if (report?.problem === undefined && !isOverdue) return undefined;
+    const cause = report?.problem ?? 'it has timed out';
+    return {
+      ...done,
+      warnings: [`the last changes of ${service} are only in the kept data, because their upload has failed: ${cause}`],
+    };
+  },
+});
+
 /** The restored data is older than every other copy, so only a request makes it the primary's. */
 function withRestoredPrimary(cib: Cib, { restoration, node, standbys }: ServiceRestore): Cib {
   const { resource } = restoration.target;
@@ -98,7 +132,7 @@ function withRebuiltStandbys(cib: Cib, { restoration, standbys }: ServiceRestore
   return withCopyRecord(cib, resource, record);
 }
 
-export function restoreSteps(input: ServiceRestore): readonly Step[] {
+export function restoreSteps(input: ServiceRestore): readonly ServiceStep[] {
   const { restoration, node, preparation, addresses, service, wasStopped, dependents } = input;
   const [{ name }, { kind, resource }] = [service, restoration.target];
   const all = [...dependents, service];
@@ -112,13 +146,15 @@ export function restoreSteps(input: ServiceRestore): readonly Step[] {
   const stoppedNote = dependents.length === 0 ? '' : ` ${names(dependents)} may still be stopped.`;
   const remains = `The earlier data of ${name} is kept on ${node}. Fix the cause, run "systole cluster cancel", and repeat ${sh`systole service restore ${name} --replace`}.${stoppedNote}`;
   return [
-    announced({
+    announced<ServiceMemory>({
       text: `restoring the data of ${name} beside the present data on ${node}`,
       node,
       task: { name: 'backup-stage', input: { ...restoration, ...defined({ preparation }) } },
+      memoryOf: (result) => ({ restoredAt: (result as { readonly at: number }).at }),
       timeoutMs: restoreTimeoutMs,
       undo: [{ text: 'deleting the restored data', node, task: { name: 'backup-unstage', input: restoration } }],
     }),
+    ...(kind === 'files' ? [] : [uploadingLastChanges(restoration, node)]),
     {
       text: stopping,
       edit: editing((draft) => all.forEach((one) => stopService(draft, one.name))),

@@ -7,11 +7,11 @@ import { expect, test } from 'vitest';
 import { readChange } from '../../../cli/src/commands/service/request.ts';
 import { cluster, fence, present } from '../../../status/test/resilience-support.ts';
 import { parseLocation } from '../../src/backups/location.ts';
-import { targetNamed } from '../../src/backups/request.ts';
+import { runningNode, targetNamed } from '../../src/backups/request.ts';
 import { backupRows } from '../../src/backups/rows.ts';
 import { isNeededNow } from '../../src/backups/schedule.ts';
 import { sourceOf, testerOf } from '../../src/backups/targets.ts';
-import { parseTime } from '../../src/backups/times.ts';
+import { describeBackups, parseTime } from '../../src/backups/times.ts';
 import { kinds } from '../../src/steps/kinds.ts';
 import { added, service } from '../definition/support.ts';
 import { planOf } from '../planning/support.ts';
@@ -73,6 +73,10 @@ test.for([
   ['backup', {}, failedAt(now - 1000), true],
   ['test', {}, undefined, false],
   ['test', {}, failedAt(now - 86_400), true],
+  ['test', { lastBackupAt: now - 200 }, failedAt(now - 100), false],
+  ['test', { lastBackupAt: now - 50 }, failedAt(now - 100), true],
+  ['test', { periods: [] }, failedAt(now - 86_400), false],
+  ['backup', { needsBackup: 'damage' }, undefined, true],
 ] as const)('a %s with %j and the record %j begins now: %s', ([duty, report, record, isNeeded]) => {
   expect(isNeededNow(duty, { ...healthy, ...report }, record, now)).toBe(isNeeded);
 });
@@ -96,6 +100,49 @@ test.for([
   );
   const backups = backupRows({ ...cib, status: { ...cib.status, jobs } }, present.now);
   expect(backupFindings({ backups }).map(({ code }) => code)).toEqual(codes);
+});
+
+test('the status does not call backups restorable that have failed their test', () => {
+  const [failed = expect.unreachable()] = failedAt(now).runs;
+  const row = { service: 'wiki', location, periods: [{ from: 0, to: 60 }], runs: [], problems: [], lastTestAt: 1 };
+  const after = (result: 'succeeded' | 'interrupted') =>
+    describeBackups({ ...row, suspectBefore: 30, tests: [{ ...failed, result }, failed] }, 'UTC');
+  expect(after('interrupted')).toMatch(/^saved from .*, but may not be restorable/u);
+  expect(after('succeeded')).toMatch(/^restorable from .*; times before 1970-01-01 00:00:30 may be damaged; tested/u);
+});
+
+test('a database whose uploads have stopped is reported, unless it is waiting for a full backup', () => {
+  const base = cluster([
+    fence,
+    'primitive db-server ocf:systole:redis',
+    `clone db db-server meta promotable=true backup=${location}`,
+  ]);
+  const promoted = settled(withFact(base, 'n1', 'master-db-server', '900'), present);
+  const running = withCopyRecord(promoted, 'db-server', { ...emptyCopyRecord, copies: { n1: 'primary' } });
+  const problemsWith = (report: Partial<BackupReport>) => {
+    const cib = withFact(running, 'n1', `${nodeFacts.backup.name}db`, JSON.stringify({ ...healthy, ...report }));
+    return backupRows(cib, present.now).flatMap(({ problems }) => problems.map(({ kind }) => kind));
+  };
+  const periods = [{ from: 0, to: now - 200 }];
+  expect([problemsWith({}), problemsWith({ periods }), problemsWith({ periods, needsBackup: 'gap' })]).toEqual([
+    [],
+    ['upload'],
+    ['gap'],
+  ]);
+  expect(runningNode(running, 'db')).toBe('n1');
+  expect(() => runningNode(base, 'db')).toThrow('db is not running');
+});
+
+test('without a backup, the status says whether one is on its way', () => {
+  const row = { service: 'wiki', location, periods: [], runs: failedAt(now).runs, tests: [], problems: [] };
+  const open = { id: 'b', node: 'n1', trigger: 'schedule', startedAt: 0 } as const;
+  expect(
+    [row, { ...row, node: 'n1' }, { ...row, node: 'n1', runs: [open] }].map((one) => describeBackups(one, 'UTC')),
+  ).toEqual([
+    'paused, because the service is not running',
+    'nothing is known to be restorable',
+    'the first backup is in progress',
+  ]);
 });
 
 test('backups need a key, directories, and members of one release', () => {
@@ -128,4 +175,6 @@ test('nothing is stopped before the data has been restored, and the services tha
     'starting wiki with the restored data',
     'starting shop',
   ]);
+  const edits = kinds.stepsOf(kind, input, node)?.flatMap((step) => ('edit' in step ? step.edit : [])) ?? [];
+  expect(edits.reduce((before, edit) => edit(before), cib).status).toBe(cib.status);
 });

@@ -2,12 +2,14 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
+  beginsGeneration,
   type Catalog,
   continuationOf,
   expiredBackups,
   type FullBackup,
   periodsOf,
   planRestore,
+  reportOf,
   type Term,
 } from '../../src/backups/catalog.ts';
 
@@ -87,6 +89,12 @@ test.for([
   ['another database', running, { lineage: 'x', ends: { x: 99 } }, undefined],
   ['restored data', { ...running, closed: ['s'] }, { lineage: 'b', ends: { a: 45, b: 70 } }, undefined],
   [
+    'its successor, after a late upload of a deposed primary,',
+    { ...running, terms: [term('s', 50), term('s', 58, 'b', 2), term('t', 60)] },
+    { lineage: 'b', ends: { a: 45, b: 70 } },
+    58,
+  ],
+  [
     'a deposed primary',
     { ...running, terms: [term('s', 50), term('s', 48, 'b', 2)] },
     { lineage: 'a', ends: { a: 60 } },
@@ -94,4 +102,36 @@ test.for([
   ],
 ] as const)('%s continues the series only from a position that it shares', ([, catalog, history, from]) => {
   expect(continuationOf(catalog, history)?.from).toBe(from);
+});
+
+test('a failed test asks for one new backup, and earlier times stay suspect while they are kept', () => {
+  const [failed, current] = [{ ...running, generation: 30_000 }, term('s', 50_000)];
+  const fresh = { ...backup('s', 40_000), generation: 30_000 };
+  const states = [
+    running,
+    failed,
+    { ...failed, backups: [fresh, ...running.backups] },
+    { ...failed, backups: [fresh] },
+  ];
+  expect(states.map((one) => reportOf(one, current, '')).map((one) => [one.needsBackup, one.suspectBefore])).toEqual([
+    [undefined, undefined],
+    ['damage', undefined],
+    [undefined, 40],
+    [undefined, undefined],
+  ]);
+});
+
+test('a test that keeps failing costs at most one copy of the data a day', () => {
+  const [old, failed, dayMs] = [backup('s', 20), { ...running, generation: 30 }, 86_400_000];
+  const fresh = { ...backup('s', 40), generation: 30 };
+  const passedAt = (at: number): Catalog => ({ ...failed, tests: [{ backup: '', time: at }] });
+  expect([
+    beginsGeneration(running, old, 30),
+    beginsGeneration(failed, fresh, 30 + dayMs),
+    beginsGeneration(passedAt(45), fresh, 50),
+  ]).toEqual([true, true, true]);
+  expect([beginsGeneration(passedAt(25), fresh, 50), beginsGeneration(failed, old, 30 + dayMs)]).toEqual([
+    false,
+    false,
+  ]);
 });

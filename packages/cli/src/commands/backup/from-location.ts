@@ -1,15 +1,24 @@
 /** What `systole restore LOCATION` adds to the restore of a file: the check for the old cluster, and the data of the services. */
+import { randomBytes } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { awaitingRestoreMetaName, type Configuration, prerequisitesOf } from '@systole/cib';
-import { indented, sh, SystoleError } from '@systole/kernel';
+import { indented, listed, sh, SystoleError } from '@systole/kernel';
 import { serviceNamed, stopService } from '@systole/language/edits/service';
 import { lastUpload } from '@systole/machine/backups/cluster';
 import type { BackupKey } from '@systole/machine/backups/key-file';
 import { refused } from '@systole/procedures/run';
 import { backupTargets, heldServices } from '@systole/services/backups/targets';
+import {
+  backedUpVolumes,
+  omittedDirectories,
+  replicationCommand,
+  withoutVolume,
+} from '@systole/services/volume/recovery';
 import { assign, edited } from '@systole/services/definition/draft-edits';
+import { surveyStorage } from '@systole/services/planning/volume-survey';
 import type { Context } from '../../shell/context.ts';
+import { execute } from '../../shell/procedure.ts';
 import { until } from '../../shell/until.ts';
 import { statusIfRunning } from '../cluster/cluster.ts';
 import { controlDaemon } from '../cluster/daemon-service.ts';
@@ -66,38 +75,87 @@ export async function refuseWhileWritten(
       );
 }
 
+/** A disk that has survived has newer data than the backup, so its volume stays. */
+async function withoutLostVolumes(
+  context: Context,
+  saved: Configuration,
+  online: readonly string[],
+): Promise<Configuration> {
+  const random = (bytes: number): string => randomBytes(bytes).toString('hex');
+  let configuration = saved;
+  for (const one of backedUpVolumes(saved)) {
+    const [{ service, volume }, omitted] = [one, omittedDirectories(one)];
+    const nodes = volume.copies.map(({ node }) => node).filter((node) => online.includes(node));
+    const question = { directories: [], disks: [], findsCopies: true };
+    const found = await execute(context, surveyStorage({ random }, service, question, nodes));
+    const holders = found.filter(({ storage }) =>
+      volume.copies.some(({ id }) => storage.copies?.includes(id) === true),
+    );
+    const [home] = nodes;
+    if (holders.length === 0 && omitted.length === 0 && home !== undefined) {
+      configuration = withoutVolume(configuration, one, home);
+      continue;
+    }
+    const reason =
+      holders.length > 0
+        ? `its volume is still on the disk of ${listed(holders.map(({ node }) => node))}`
+        : home === undefined
+          ? 'the nodes of its volume are offline'
+          : `its backups omit ${listed(omitted)}`;
+    context.remark(
+      `warning: ${service} is not restored from its backup, because ${reason}. To get a copy of the backup, run: ${sh`systole service restore ${service}`}`,
+    );
+  }
+  return configuration;
+}
+
 /** No service may start, or be backed up, without its data. The mark lets a repeated command continue. */
-export const withHeldServices = (context: Context, configuration: Configuration): Configuration =>
-  edited(configuration, (draft) => {
+export async function withHeldServices(
+  context: Context,
+  saved: Configuration,
+  online: readonly string[],
+): Promise<Configuration> {
+  const configuration = await withoutLostVolumes(context, saved, online);
+  return edited(configuration, (draft) => {
     for (const { service } of backupTargets(configuration)) {
-      if (serviceNamed(configuration, service).volume !== undefined) {
-        context.remark(
-          `warning: the data of ${service} is not restored, because it belongs on a replicated volume; to get its files, run: ${sh`systole service restore ${service}`}`,
-        );
-        continue;
-      }
+      if (serviceNamed(configuration, service).volume !== undefined) continue;
       stopService(draft, service);
       assign(draft, service, 'meta', awaitingRestoreMetaName, 'true');
     }
   });
+}
+
+/** The next steps for the services that were restored without their volume. */
+export const replicationSteps = (saved: Configuration, restored: readonly string[]): readonly string[] =>
+  backedUpVolumes(saved).flatMap((one) =>
+    restored.includes(one.service)
+      ? `${one.service} has only one copy of its data, and cannot fail over. Give it two spare disks: ${replicationCommand(one)}`
+      : [],
+  );
 
 /** A service follows those that it needs. One that fails does not hold up the others. Returns the restored ones. */
-export async function restoreHeldServices(context: Context, source: string): Promise<readonly string[]> {
+export async function restoreHeldServices(
+  context: Context,
+  source: string,
+  saved: Configuration,
+): Promise<readonly string[]> {
   const { configuration } = await context.client.cib();
   const depthOf = (name: string): number => prerequisitesOf(configuration, name).length;
   const names = heldServices(configuration).toSorted((a, b) => depthOf(a) - depthOf(b));
-  const failures: string[] = [];
+  const [restored, failures]: [string[], string[]] = [[], []];
   for (const name of names) {
     try {
       const commandLine = sh`service restore ${name} --replace`;
       await executeService(context, { verb: 'restore', name, commandLine, isForced: true });
       announce(context, `${name} was restored, and is running.`);
+      restored.push(name);
     } catch (error) {
       if (!(error instanceof SystoleError) || error.details['isInterrupted'] === true) throw error;
       failures.push(`${name}: ${error.message}`);
     }
   }
-  if (failures.length === 0) return names;
+  if (failures.length === 0) return restored;
+  for (const step of replicationSteps(saved, restored)) context.remark(`warning: ${step}`);
   throw new SystoleError(
     'failed',
     `the configuration was restored, but these services are stopped:${indented(failures)}\nFix the causes, and repeat: ${sh`systole restore ${source}`}`,

@@ -22,7 +22,9 @@ export async function refuseBesideOldCluster(
         ({ installation }) => installation.addressOwner ?? [],
       );
       if (owners[0] !== undefined)
-        signs.push(`the address ${ip} of ${name} is in use by the host with MAC address ${owners[0]}`);
+        signs.push(
+          `the address ${ip} of ${name} is in use by the host with MAC address ${owners[0]}, which has just answered a request for it`,
+        );
     }
   }
   if (signs.length > 0)

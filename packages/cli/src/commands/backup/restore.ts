@@ -33,6 +33,7 @@ import { announce } from '../service/command.ts';
 import {
   isLocation,
   refuseWhileWritten,
+  replicationSteps,
   restoreHeldServices,
   startRestoredNode,
   withHeldServices,
@@ -41,7 +42,7 @@ import { misplacedError, misplacedServices, withStopped } from './misplaced-data
 import { refuseBesideOldCluster } from './old-cluster.ts';
 import { restoreOwnership } from './ownership.ts';
 import { withRestoredCopies } from './restored-copies.ts';
-import { restoredSettings } from './restored-settings.ts';
+import { describesNode, restoredSettings } from './restored-settings.ts';
 import { testClusterName, testConfiguration, testKey, testSettings } from './test-cluster.ts';
 import { restoreVersions } from './versions.ts';
 import { restoreOptions } from '../../options/root.ts';
@@ -87,10 +88,11 @@ export async function restore(context: Context, args: readonly string[]): Promis
     ];
     return context.answer({ ...facts, nextSteps: next }, `The daemon is running.${remainingSteps(next)}`);
   }
-  if (Object.keys(values).some((name) => !['test', 'prune', 'key'].includes(name)))
+  const isRepeated = key !== undefined && values.dir === undefined && describesNode(readFileSync(path, 'utf8'), values);
+  if (!isRepeated && Object.keys(values).some((name) => !['test', 'prune', 'key'].includes(name)))
     throw new SystoleError(
       'refused',
-      `${path} already exists, so this machine is a node; to restore the configuration, omit the options`,
+      `${path} already exists, so this machine is a node${key === undefined ? '' : ' with other settings'}; to restore the configuration, omit the options`,
     );
   await restoreConfiguration(context, backup, cib, file, { ...values, key });
 }
@@ -268,19 +270,30 @@ async function restoreConfiguration(
   const bringsData = key !== undefined && !isTest;
   if (isShared && !isRebuilt) return leaveToOther(context);
   if (bringsData && !isDryRun && heldServices(live.configuration).length > 0) {
-    const restored = await restoreHeldServices(context, file);
-    return context.answer({ restored }, `restored the data of ${listed(restored)}`);
+    const restored = await restoreHeldServices(context, file, cib.configuration);
+    const nextSteps = replicationSteps(cib.configuration, restored);
+    return context.answer(
+      { restored, nextSteps },
+      `restored the data of ${listed(restored)}${remainingSteps(nextSteps)}`,
+    );
   }
-  if (isRebuilt && !isTest && !isForced) await refuseBesideOldCluster(context, status, cib.configuration);
-  if (isRebuilt && bringsData && !isForced) await refuseWhileWritten(context, cib.configuration, key);
+  try {
+    if (isRebuilt && !isTest && !isForced) await refuseBesideOldCluster(context, status, cib.configuration);
+    if (isRebuilt && bringsData && !isForced) await refuseWhileWritten(context, cib.configuration, key);
+  } catch (error) {
+    // The addresses and the uploads may be those of the services that the other node has just started.
+    if (!isShared || (await context.client.cib()).configuration.resources.length === 0) throw error;
+    return leaveToOther(context);
+  }
   const isKnown = (name: string): boolean => live.configuration.nodes.some((node) => node.name === name);
   const nodes = cib.configuration.nodes.filter(({ name, type }) => type === 'remote' || isKnown(name));
   for (const { name } of cib.configuration.nodes.filter((one) => !nodes.includes(one)))
     context.remark(`warning: ${name} is in the backup, but is not a node now; to add it: systole cluster add ${name}`);
   const { configuration, copies } = migrateCopies({ ...cib.configuration, nodes }, backup.copies);
+  const online = status.nodes.flatMap(({ name, state }) => (state === 'online' ? name : []));
   const given = {
     ...cib,
-    configuration: isRebuilt && bringsData ? withHeldServices(context, configuration) : configuration,
+    configuration: isRebuilt && bringsData ? await withHeldServices(context, configuration, online) : configuration,
   };
   // On a terminal, the operator confirms the plan below.
   const mayPrune = prune || (context.terminal.isInteractive && !isForced);
@@ -309,12 +322,14 @@ async function restoreConfiguration(
   const committed = await commit(context, `restore ${file}`, after.live, after.cib, wanted, 'import');
   if (misplaced.length > 0 && !isDryRun) throw misplacedError(misplaced);
   if (committed === undefined) return;
-  const restored = bringsData ? await restoreHeldServices(context, file) : [];
+  const restored = bringsData ? await restoreHeldServices(context, file, cib.configuration) : [];
   if (isTest) context.remark('this test cluster has no fence devices, alerts or tickets, and starts no resources');
-  const steps =
-    isRebuilt && allPrimitives(cib.configuration.resources).some(({ agent }) => agent?.class === 'stonith')
+  const steps = [
+    ...(isRebuilt && allPrimitives(cib.configuration.resources).some(({ agent }) => agent?.class === 'stonith')
       ? ['Make sure that the fence devices control these machines and not the old ones: systole stonith verify']
-      : [];
+      : []),
+    ...replicationSteps(cib.configuration, restored),
+  ];
   context.answer(
     { version: committed.version, ...(bringsData && { restored }), nextSteps: steps },
     `restored the configuration of ${backup.createdAt} as ${committed.version}${restored.length === 0 ? '' : `, and the data of ${listed(restored)}`}${remainingSteps(steps)}`,

@@ -115,3 +115,22 @@ export function restoredSettings(backup: Backup, target: RestoreTarget): string 
   });
   return document.toString({ flowCollectionPadding: false, lineWidth: 0 });
 }
+
+/** Whether the options agree with a node's configuration file, as they do when the command that wrote it is repeated. */
+export function describesNode(
+  settings: string,
+  given: { readonly node?: string; readonly address?: string; readonly peers?: readonly string[] },
+): boolean {
+  const { node, links = [] } = parseDocument(settings).toJS() as {
+    readonly node?: string;
+    readonly links?: readonly { readonly address?: string; readonly peers?: readonly string[] }[];
+  };
+  const unicast = links.filter(({ peers }) => peers !== undefined);
+  return (
+    (given.node ?? node) === node &&
+    (given.address?.split(',') ?? []).every((address, index) => links[index]?.address === address) &&
+    (given.peers ?? []).every((list, index) =>
+      list.split(',').every((one) => unicast[index]?.address === one || unicast[index]?.peers?.includes(one) === true),
+    )
+  );
+}

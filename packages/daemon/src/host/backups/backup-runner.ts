@@ -169,13 +169,14 @@ export class BackupRunner {
 
   /** A full backup needs a series to belong to, and is complete only with the log that follows it. */
   async #execute({ target, duty, controller: { signal } }: Run): Promise<void> {
-    const [{ run }, uploader, lock] = [this.#parts, this.#uploader, `${target.service}-${duty}`];
-    if (duty === 'test') return void (await run({ name: 'backup-test', input: { target } }, lock, 0, signal));
+    const [{ run, shell }, uploader, lock] = [this.#parts, this.#uploader, `${target.service}-${duty}`];
+    if (duty === 'test') return void (await run({ name: 'backup-test', input: { target, shell } }, lock, 0, signal));
     await uploader.uploadNow(target);
     await run({ name: 'backup-take', input: { target } }, lock, 0, signal);
     const { needsBackup } = await uploader.uploadNow(target);
     await uploader.publish();
-    if (needsBackup !== undefined) throw new Error('the server has deleted the log that the backup needs');
+    if (needsBackup === 'first' || needsBackup === 'gap')
+      throw new Error('the server has deleted the log that the backup needs');
   }
 
   #report({ name, service: resource }: Job, run: JobRun): void {

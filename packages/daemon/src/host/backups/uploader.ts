@@ -1,18 +1,20 @@
 /** Runs this node's uploads: the changes of each service that is active here, and on the DC the cluster's own backup. */
 import { access } from 'node:fs/promises';
 import {
+  attributesOn,
   type BackupReport,
   type Cib,
   type Configuration,
   factUpdate,
   nodeFacts,
   proceduresIn,
+  readFact,
   stated,
   statedFor,
 } from '@systole/cib';
 import { backupSlotName, type BackupTarget } from '@systole/procedures/backup-task';
 import type { BackupTask } from '@systole/procedures/task';
-import { backupTargets, latestReport, sourceOf } from '@systole/services/backups/targets';
+import { backupTargets, isUploadAwaited, latestReport, sourceOf } from '@systole/services/backups/targets';
 import { databaseServers, membersOf } from '@systole/services/preparation';
 import type { Backend } from '../../http/request/backend.ts';
 
@@ -87,11 +89,14 @@ export class Uploader {
     if (!isCurrent) return;
     for (const [service, { location }] of this.#reports) {
       const target = targets.find((one) => one.service === service && one.location === location);
-      if (target === undefined || (sourceOf(cib, target) ?? self) !== self) this.#reports.delete(service);
+      if (target === undefined || this.#hasSuccessor(cib, target)) this.#reports.delete(service);
     }
     for (const target of targets) {
       const { startedAt = -Infinity, done } = this.#work.get(target.service) ?? {};
-      if (done === undefined && this.#parts.now() >= startedAt + uploadEveryMs) void this.#start(target);
+      const report = this.#reports.get(target.service);
+      const isAwaited =
+        report !== undefined && sourceOf(cib, target) === self && isUploadAwaited(cib, target.service, report);
+      if (done === undefined && (isAwaited || this.#parts.now() >= startedAt + uploadEveryMs)) void this.#start(target);
     }
     this.#once('cluster', () => this.#saveCluster(cib, targets));
     this.#once('release', () => this.#releaseSlots(cib.configuration, targets));
@@ -129,6 +134,13 @@ export class Uploader {
     void work().finally(() => this.#busy.delete(name));
   }
 
+  /** Until the next source has published a report, this node's is the only one that has the periods. */
+  #hasSuccessor(cib: Cib, target: BackupTarget): boolean {
+    const source = sourceOf(cib, target);
+    if (source === undefined || source === this.#parts.node.self) return false;
+    return readFact(attributesOn(cib, source), nodeFacts.backup, target.service) !== undefined;
+  }
+
   /** Undefined if this node has nothing to do for the service. */
   #keyOf(cib: Cib, target: BackupTarget): string | undefined {
     const { self } = this.#parts.node;
@@ -148,7 +160,12 @@ export class Uploader {
       const before = this.#reports.get(service);
       const report = await execute({ name: 'backup-archive', input: { target } }).then(
         (value) => value as BackupReport,
-        (error: unknown) => ({ location, periods: [], ...before, problem: problemOf(error) }),
+        (error: unknown) => ({
+          location,
+          periods: [],
+          ...(before ?? latestReport(node.cib, target)),
+          problem: problemOf(error),
+        }),
       );
       if (signal.aborted) return undefined;
       this.#reports.set(service, report);
