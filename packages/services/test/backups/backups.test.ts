@@ -1,5 +1,13 @@
 /** Who uploads, when a run does not wait for its schedule, what is reported, and what the planner refuses. */
-import { type BackupReport, type Cib, emptyCopyRecord, type JobRecord, nodeFacts, withCopyRecord } from '@systole/cib';
+import {
+  type BackupReport,
+  type Cib,
+  emptyCopyRecord,
+  type JobRecord,
+  nodeFacts,
+  withCopiesInStatus,
+  withCopyRecord,
+} from '@systole/cib';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { backupFindings } from '@systole/diagnostics/findings/backups';
@@ -176,5 +184,6 @@ test('nothing is stopped before the data has been restored, and the services tha
     'starting shop',
   ]);
   const edits = kinds.stepsOf(kind, input, node)?.flatMap((step) => ('edit' in step ? step.edit : [])) ?? [];
-  expect(edits.reduce((before, edit) => edit(before), cib).status).toBe(cib.status);
+  const restored = edits.reduce((before, edit) => edit(before), withCopiesInStatus(cib));
+  expect(restored.status.copies, 'files have no primary to promote').toEqual({});
 });
