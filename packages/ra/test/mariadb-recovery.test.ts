@@ -257,7 +257,7 @@ test.for(['ER_ACCESS_DENIED_ERROR', 'ER_ACCESS_DENIED_NO_PASSWORD_ERROR'])(
   async (error) => {
     const nodes = await replicating('b');
     nodes.server('a').checkError = error;
-    expect(await nodes.use('a', checkCommit)).toEqual({ hasCommitted: true });
+    expect(await nodes.use('a', checkCommit)).toEqual({ hasCommitted: true, isPrompt: true });
   },
 );
 
