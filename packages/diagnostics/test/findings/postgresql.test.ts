@@ -29,11 +29,7 @@ const wordsOf = (cib: Cib): readonly string[] =>
   postgresqlFindings(cib).map(({ level, text, cause, advice }) => [level, text, cause, advice].join('|'));
 
 test.each([
-  [
-    'db-pending-restart',
-    'shared_buffers server_version',
-    /^note.*n2.*shared_buffers.*package.*service restart store$/,
-  ],
+  ['db-pending-restart', 'shared_buffers server_version', /^note.*n2.*shared_buffers.*package.*service restart store$/],
   ['db-kept', '3145728:/data/a b.kept:/wal', /^note.*3 MiB.*on n2: rm -r '\/data\/a b.kept' \/wal$/],
   ['db-archive-failing', '3 WAL files are waiting', /^warning.*failing on n2.*3 WAL files are waiting/],
   [
