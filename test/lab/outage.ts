@@ -1,4 +1,4 @@
-/** Derives an outage from a client's results. */
+/** Derives the outages from a client's results. */
 import type { Answer } from './probe.ts';
 
 export interface Outage {
@@ -8,23 +8,25 @@ export interface Outage {
   readonly durationMs: number;
 }
 
-/** The longest outage that began after `since`, or undefined if every request succeeded. */
-export function longestOutage(answers: readonly Answer[], since: number): Outage | undefined {
+/** The outages that began after `since` and have ended, oldest first. */
+export function outagesOf(answers: readonly Answer[], since: number): readonly Outage[] {
   const sorted = answers.toSorted((a, b) => a.asked - b.asked);
   let lastGood: number | undefined;
   let isDown = false;
-  let longest: Outage | undefined;
+  const outages: Outage[] = [];
   for (const answer of sorted) {
     if (answer.from === undefined) {
       isDown ||= answer.asked >= since;
       continue;
     }
-    if (isDown && lastGood !== undefined) {
-      const outage = { lastGood, firstGood: answer.asked, durationMs: answer.asked - lastGood };
-      if (longest === undefined || outage.durationMs > longest.durationMs) longest = outage;
-    }
+    if (isDown && lastGood !== undefined)
+      outages.push({ lastGood, firstGood: answer.asked, durationMs: answer.asked - lastGood });
     isDown = false;
     lastGood = answer.asked;
   }
-  return longest;
+  return outages;
 }
+
+/** The longest outage that began after `since`, or undefined if every request succeeded. */
+export const longestOutage = (answers: readonly Answer[], since: number): Outage | undefined =>
+  outagesOf(answers, since).toSorted((a, b) => b.durationMs - a.durationMs)[0];

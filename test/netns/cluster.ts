@@ -140,9 +140,15 @@ export async function openCluster(configuration: string, options: ClusterOptions
 }
 
 /** Starts a client that requests a page every `everyMs`. Its results are appended to the returned list. */
-export async function startProbe(lab: Lab, url: string, everyMs: number): Promise<readonly Answer[]> {
+export async function startProbe(
+  lab: Lab,
+  url: string,
+  everyMs: number,
+  timeoutMs?: number,
+): Promise<readonly Answer[]> {
   const answers: Answer[] = [];
-  lab.client.start([process.execPath, join(root, 'test', 'lab', 'probe.ts'), url, String(everyMs)], (line, stream) => {
+  const times = [everyMs, timeoutMs ?? []].flat().map(String);
+  lab.client.start([process.execPath, join(root, 'test', 'lab', 'probe.ts'), url, ...times], (line, stream) => {
     if (stream === 'stdout') answers.push(JSON.parse(line) as Answer);
   });
   await until('the client gets responses', () => answers.some(({ from }) => from !== undefined), 20_000);
